@@ -206,6 +206,11 @@ public record BrokerConfig(
         return new Reader(entries, CHANGED, this).read();
     }
 
+    /** The key file for mirror credentials, and what mirror configurations may use on this broker. */
+    public MirrorSecurityConfig mirrorSecurity() {
+        return MirrorSecurityConfig.of(this);
+    }
+
     /** Rows of the README's table: key, default, meaning. */
     static List<String> table() {
         List<String> rows = new ArrayList<>();

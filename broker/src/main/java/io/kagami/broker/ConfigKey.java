@@ -374,6 +374,18 @@ enum ConfigKey {
             "mirror.source.allowed.hosts",
             "",
             "hosts that a source may name as its brokers, such as *.example.com; empty = all that can be brokers"),
+    MIRROR_KEY_FILE(
+            "mirror.secrets.key.file",
+            "",
+            "key that encrypts mirror credentials; empty = mirror-secrets.key in the metadata log directory"),
+    MIRROR_PATHS("mirror.allowed.paths", "", "broker files and directories that a mirror config may name"),
+    MIRROR_URLS("mirror.sasl.allowed.urls", "", "OAuth token endpoints that a mirror config may name"),
+    MIRROR_CLASSES(
+            "mirror.sasl.allowed.classes",
+            "",
+            "login modules and callback handlers allowed beyond Kafka's for PLAIN, SCRAM and OAUTHBEARER"),
+    MIRROR_JAAS_OPTIONS("mirror.sasl.allowed.jaas.options", "", "JAAS options allowed for plug-in login modules"),
+    MIRROR_PLUGINS("mirror.sasl.plugin.path", "", "jars, or directories of jars, with SASL plug-ins"),
     MIRROR_STATE_PARTITIONS(
             "mirror.state.topic.num.partitions", "50", 1, 1000, "partitions of __mirror_state when it is created"),
     MIRROR_STATE_REPLICAS(
@@ -503,6 +515,7 @@ enum ConfigKey {
                 || this == ADVERTISED_LISTENERS
                 || this == LOG_DIRS
                 || this == LOG_DIR
+                || EnumSet.range(MIRROR_PATHS, MIRROR_PLUGINS).contains(this)
                 || this == CONSUMER_ASSIGNORS) {
             return ConfigDef.Type.LIST;
         } else if (allowed.equals("true; false")) {

@@ -1,0 +1,104 @@
+package io.kagami.protocol.config;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiPredicate;
+import java.util.regex.Pattern;
+
+/** A server, mirror or client properties file, with its config providers resolved in this process. */
+public final class PropertiesFile {
+    private static final Pattern SHELL_VARIABLE = Pattern.compile("\\$\\{[A-Za-z_]\\w*}");
+
+    private final String name;
+    private final Map<String, String> written = new LinkedHashMap<>();
+    private final Map<String, String> origins = new HashMap<>();
+    private final Map<String, String> values = new LinkedHashMap<>();
+    private final List<String> warnings;
+
+    private PropertiesFile(
+            String text, String name, Map<String, String> overrides, BiPredicate<String, String> literal) {
+        this.name = ConfigText.escape(name);
+        PropertiesSyntax syntax = new PropertiesSyntax(text, this.name);
+        warnings = new ArrayList<>(syntax.warnings());
+        syntax.entries().forEach((key, entry) -> {
+            written.put(key, entry.value());
+            origins.put(key, entry.where());
+        });
+        written.putAll(overrides);
+        overrides.keySet().forEach(key -> origins.put(key, "--override"));
+
+        List<String> errors = new ArrayList<>(syntax.errors());
+        ConfigProviders providers = new ConfigProviders(written);
+        written.forEach((key, value) -> {
+            String subject = (name.isEmpty() ? "" : where(key) + ": ") + ConfigText.key(key) + ": ";
+            if (literal.test(key, value)) {
+                values.put(key, value);
+            } else if (!ConfigProviders.isDeclaration(key)) {
+                values.put(
+                        key,
+                        providers
+                                .resolve(value, error -> errors.add(subject + error))
+                                .strip());
+                if (SHELL_VARIABLE.matcher(value).find()) {
+                    warnings.add(subject + "${NAME} is taken literally; write ${env:NAME} for an environment variable");
+                }
+            }
+        });
+        if (!errors.isEmpty()) {
+            throw new InvalidConfig(String.join("\n", errors));
+        }
+    }
+
+    /** @throws InvalidConfig with every problem of the file */
+    public static PropertiesFile read(Path file) {
+        return read(file, Map.of(), (key, value) -> false);
+    }
+
+    /**
+     * @param overrides values of {@code --override}, which replace those of the file and may use its providers
+     * @param literal selects, by key and value, the entries whose references are not resolved
+     * @throws InvalidConfig with every problem of the file
+     */
+    public static PropertiesFile read(Path file, Map<String, String> overrides, BiPredicate<String, String> literal) {
+        return new PropertiesFile(TextFile.read(file), file.toString(), overrides, literal);
+    }
+
+    /** Reads text as if it were the file {@code name}. */
+    public static PropertiesFile parse(String text, String name) {
+        return new PropertiesFile(text, name, Map.of(), (key, value) -> false);
+    }
+
+    /**
+     * Treats values from the command line as {@link #values} treats those of a file. Null values are kept.
+     *
+     * @throws InvalidConfig with every unresolved reference
+     */
+    public static Map<String, String> resolve(Map<String, String> configs) {
+        return new PropertiesFile("", "", configs, (key, value) -> value == null).values();
+    }
+
+    /** Stripped and resolved values in file order, without the {@code config.providers} keys. Unmodifiable. */
+    public Map<String, String> values() {
+        return Collections.unmodifiableMap(values);
+    }
+
+    /** The value before its references were resolved, or null if the key is not set. */
+    public String written(String key) {
+        return written.get(key);
+    }
+
+    /** {@code file:line}, or only the file if the key is not set. */
+    public String where(String key) {
+        return origins.getOrDefault(key, name);
+    }
+
+    /** Each begins with its {@code file:line}. */
+    public List<String> warnings() {
+        return List.copyOf(warnings);
+    }
+}
