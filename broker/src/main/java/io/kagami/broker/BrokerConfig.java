@@ -1,11 +1,12 @@
 package io.kagami.broker;
 
 import io.kagami.broker.api.BrokerSetting;
-import io.kagami.broker.api.ChangeableConfigs;
 import io.kagami.broker.core.group.ConsumerLimits;
 import io.kagami.broker.core.group.ConsumerLimits.Span;
 import io.kagami.broker.core.group.MigrationPolicy;
 import io.kagami.broker.core.group.assign.Assignor;
+import io.kagami.protocol.config.ConfigText;
+import io.kagami.protocol.config.PropertiesFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -175,17 +176,17 @@ public record BrokerConfig(
 
     /** @param overrides {@code key=value} of the command line, which win over the file */
     public static BrokerConfig load(Path file, List<String> overrides) {
-        PropertyLines lines = PropertyLines.read(file);
-        overrides.forEach(lines::override);
-        return from(lines, file.toString());
+        return from(ServerFile.read(file, overrides), file.toString());
     }
 
     static BrokerConfig parse(List<String> lines, String name) {
-        return from(PropertyLines.parse(lines, name), name);
+        return from(new ServerFile(PropertiesFile.parse(String.join("\n", lines), name), Set.of()), name);
     }
 
-    private static BrokerConfig from(PropertyLines lines, String name) {
-        return new Reader(lines.entries(), name, null).read();
+    private static BrokerConfig from(ServerFile file, String name) {
+        Reader reader = new Reader(file.entries(), name, null);
+        reader.warnings.addAll(file.warnings());
+        return reader.read();
     }
 
     /**
@@ -195,12 +196,17 @@ public record BrokerConfig(
      * @throws ConfigFault when a value cannot be, or contradicts another
      */
     BrokerConfig with(Map<String, String> changed) {
-        Map<String, PropertyLines.Entry> entries = new HashMap<>();
+        Map<String, ServerFile.Entry> entries = new HashMap<>();
         for (ConfigKey key : ConfigKey.values()) {
             String live = key.live() ? changed.get(key.key()) : null;
             String value = live == null ? shown.get(key.key()).inFile() : live.strip();
             if (value != null) {
-                entries.put(key.key(), new PropertyLines.Entry(value, CHANGED));
+                String complaint = key.complaint(key.plain(value));
+                if (complaint != null) {
+                    throw new ConfigFault(CHANGED + ": " + key.key() + " " + complaint + ", not \""
+                            + ConfigText.escape(value) + "\"");
+                }
+                entries.put(key.key(), new ServerFile.Entry(value, CHANGED));
             }
         }
         return new Reader(entries, CHANGED, this).read();
@@ -234,29 +240,28 @@ public record BrokerConfig(
 
     /** Reads one file; a class because every complaint needs the lines. */
     private static final class Reader {
-        private final Map<String, PropertyLines.Entry> entries;
+        private final Map<String, ServerFile.Entry> entries;
         private final String name;
         private final BrokerConfig running;
         private final List<String> warnings = new ArrayList<>();
 
         /** @param running null at the start; else what cannot be changed any more is taken from there */
-        Reader(Map<String, PropertyLines.Entry> entries, String name, BrokerConfig running) {
+        Reader(Map<String, ServerFile.Entry> entries, String name, BrokerConfig running) {
             this.entries = plain(entries);
             this.name = name;
             this.running = running;
         }
 
-        private static Map<String, PropertyLines.Entry> plain(Map<String, PropertyLines.Entry> entries) {
+        private static Map<String, ServerFile.Entry> plain(Map<String, ServerFile.Entry> entries) {
             Map<String, ConfigKey> known = ConfigKey.byKey();
-            Map<String, PropertyLines.Entry> plain = new LinkedHashMap<>(entries);
+            Map<String, ServerFile.Entry> plain = new LinkedHashMap<>(entries);
             plain.replaceAll((key, entry) -> known.containsKey(key)
-                    ? new PropertyLines.Entry(known.get(key).plain(entry.value()), entry.where())
+                    ? new ServerFile.Entry(known.get(key).plain(entry.value()), entry.where())
                     : entry);
             return plain;
         }
 
         BrokerConfig read() {
-            checkKeys();
             List<Path> logDirs = logDirs();
             ListenerReader addresses = new ListenerReader(this::text, this::fault, warnings::add);
             List<Listener> listeners = running == null ? addresses.listeners() : running.listeners();
@@ -303,32 +308,6 @@ public record BrokerConfig(
                     Set.copyOf(split(text(ConfigKey.IGNORED_CHANGES))),
                     running == null ? shown() : running.shown(),
                     List.copyOf(warnings));
-        }
-
-        /** Names all that is wrong at once: who brings a file of Apache Kafka's would start for each key else. */
-        private void checkKeys() {
-            Map<String, ConfigKey> known = ConfigKey.byKey();
-            List<String> faults = new ArrayList<>();
-            entries.forEach((key, entry) -> {
-                ConfigKey row = known.get(key);
-                String complaint = row == null ? null : row.complaint(entry.value());
-                if (row == null) {
-                    faults.add(entry.where() + ": unknown key " + key + advice(key, known.keySet()));
-                } else if (complaint != null) {
-                    faults.add(entry.where() + ": " + key + " " + complaint + ", not \"" + entry.value() + "\"");
-                }
-            });
-            if (!faults.isEmpty()) {
-                throw new ConfigFault(String.join("\n", faults));
-            }
-        }
-
-        private static String advice(String key, Set<String> known) {
-            if (ChangeableConfigs.isOfKafka(key)) {
-                return ", which only Apache Kafka has; remove it";
-            }
-            String wanted = key.replace("_", ".").toLowerCase(java.util.Locale.ROOT);
-            return known.contains(wanted) ? "; did you mean " + wanted + "?" : "";
         }
 
         private List<Path> logDirs() {
@@ -539,7 +518,7 @@ public record BrokerConfig(
         }
 
         private String text(ConfigKey key) {
-            PropertyLines.Entry entry = entries.get(key.key());
+            ServerFile.Entry entry = entries.get(key.key());
             return entry == null ? key.fallback() : entry.value();
         }
 
@@ -552,8 +531,9 @@ public record BrokerConfig(
         }
 
         private ConfigFault fault(ConfigKey key, String sentence) {
-            PropertyLines.Entry entry = entries.get(key.key());
-            return new ConfigFault((entry == null ? name : entry.where()) + ": " + key.key() + ": " + sentence);
+            ServerFile.Entry entry = entries.get(key.key());
+            return new ConfigFault(
+                    (entry == null ? name : entry.where()) + ": " + key.key() + ": " + ConfigText.escape(sentence));
         }
 
         private static String emptyToNull(String value) {

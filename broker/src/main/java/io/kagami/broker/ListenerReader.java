@@ -5,12 +5,12 @@ import io.kagami.broker.BrokerConfig.Listener;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -41,7 +41,9 @@ final class ListenerReader {
     }
 
     List<Listener> listeners() {
-        List<Listener> all = parseListeners(ConfigKey.LISTENERS, true);
+        List<Listener> all = parseListeners(ConfigKey.LISTENERS, true).stream()
+                .map(this::narrowed)
+                .toList();
         if (all.isEmpty()) {
             throw fault.apply(ConfigKey.LISTENERS, "must name at least one listener");
         }
@@ -49,7 +51,7 @@ final class ListenerReader {
         Map<String, String> protocols = protocols();
         for (Listener each : all) {
             String protocol = protocols.getOrDefault(each.name(), each.name());
-            if (!protocol.equals("PLAINTEXT")) {
+            if (!protocol.equalsIgnoreCase("PLAINTEXT")) {
                 throw fault.apply(
                         ConfigKey.LISTENERS,
                         "listener " + each.name() + " has the security protocol " + protocol
@@ -62,6 +64,22 @@ final class ListenerReader {
             checkReach(each);
         }
         return all;
+    }
+
+    /** Kafka's stock file binds all interfaces but advertises localhost, so loopback serves the same clients. */
+    private Listener narrowed(Listener listener) {
+        if (!listener.address().host().isEmpty()
+                || Boolean.parseBoolean(text.apply(ConfigKey.ALLOW_PLAINTEXT))
+                || parseListeners(ConfigKey.ADVERTISED_LISTENERS, false).stream()
+                        .noneMatch(each -> each.name().equalsIgnoreCase(listener.name())
+                                && Set.of("localhost", "127.0.0.1")
+                                        .contains(each.address().host()))) {
+            return listener;
+        }
+        warnings.accept("listener " + listener + " is advertised as localhost and binds 127.0.0.1 only; set"
+                + " allow.plaintext=true to bind all interfaces, as a container needs");
+        return new Listener(
+                listener.name(), new HostPort("127.0.0.1", listener.address().port()));
     }
 
     private void checkReach(Listener listener) {
@@ -96,7 +114,7 @@ final class ListenerReader {
     }
 
     private Map<String, String> protocols() {
-        Map<String, String> result = new HashMap<>();
+        Map<String, String> result = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         for (String pair : BrokerConfig.split(text.apply(ConfigKey.SECURITY_MAP))) {
             String[] parts = pair.split(":", -1);
             if (parts.length != 2) {
@@ -109,16 +127,16 @@ final class ListenerReader {
 
     Map<String, HostPort> advertised(List<Listener> listeners) {
         Map<String, HostPort> result = new LinkedHashMap<>();
-        Set<String> names = new HashSet<>();
-        listeners.forEach(each -> names.add(each.name()));
+        Map<String, String> names = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        listeners.forEach(each -> names.put(each.name(), each.name()));
         for (Listener each : parseListeners(ConfigKey.ADVERTISED_LISTENERS, false)) {
-            if (!names.contains(each.name())) {
+            if (!names.containsKey(each.name())) {
                 throw fault.apply(ConfigKey.ADVERTISED_LISTENERS, "there is no listener " + each.name());
             }
             if (each.address().host().equals("0.0.0.0") || each.address().host().equals("::")) {
                 throw fault.apply(ConfigKey.ADVERTISED_LISTENERS, "clients cannot connect to " + each.address());
             }
-            result.put(each.name(), each.address());
+            result.put(names.get(each.name()), each.address());
         }
         for (Listener each : listeners) {
             String host = each.address().host();

@@ -10,17 +10,13 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
-import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
-import java.util.List;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code --config FILE [--override key=value]...}: runs a broker until SIGTERM or Ctrl-C. Exit codes: 0 stopped as asked, 1 failed (the
+ * {@code [--config] FILE [--override key=value]...}: runs a broker until SIGTERM or Ctrl-C. Exit codes: 0 stopped as asked, 1 failed (the
  * reason is in the log and, in one line, on standard error), 2 wrong usage.
  */
 public final class Main {
@@ -29,7 +25,7 @@ public final class Main {
     static final int USAGE = 2;
 
     private static final Logger LOG = LoggerFactory.getLogger(Main.class);
-    private static final String HELP = "usage: kagami server --config FILE [--override key=value]...";
+    private static final String HELP = "usage: kagami server [--config] FILE [--override key=value]...";
 
     private Main() {}
 
@@ -42,31 +38,19 @@ public final class Main {
 
     /** Returns only when the broker has not started. */
     static int run(String[] args, PrintStream err) throws InterruptedException {
-        Path file = null;
-        List<String> overrides = new ArrayList<>();
-        Deque<String> rest = new ArrayDeque<>(List.of(args));
-        while (!rest.isEmpty()) {
-            String arg = rest.remove();
-            if (arg.equals("--help") || arg.equals("-h")) {
-                err.println(HELP);
-                return OK;
-            }
-            if (rest.isEmpty() || !(arg.equals("--config") || arg.equals("--override"))) {
-                err.println((rest.isEmpty() ? "nothing follows " : "unknown argument ") + arg + "\n" + HELP);
-                return USAGE;
-            }
-            if (arg.equals("--config")) {
-                file = Path.of(rest.remove());
-            } else {
-                overrides.add(rest.remove());
-            }
+        if (Stream.of(args).anyMatch(arg -> arg.equals("--help") || arg.equals("-h"))) {
+            err.println(HELP);
+            return OK;
         }
-        if (file == null) {
-            err.println("--config FILE is needed\n" + HELP);
+        ServerArguments arguments;
+        try {
+            arguments = ServerArguments.parse(args);
+        } catch (IllegalArgumentException e) {
+            err.println(e.getMessage() + "\n" + HELP);
             return USAGE;
         }
         try {
-            BrokerConfig config = BrokerConfig.load(file, overrides);
+            BrokerConfig config = BrokerConfig.load(arguments.file(), arguments.overrides());
             new ShutdownLoop(Broker.start(config, InstantSource.system(), Main::fatal)).await();
             return OK;
         } catch (ConfigFault | StorageFault | StoreFault | AdoptionFailed e) {

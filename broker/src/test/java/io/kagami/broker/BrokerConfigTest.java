@@ -177,8 +177,10 @@ class BrokerConfigTest {
 
     @Test
     void aKeySetTwiceNamesBothLines() {
-        assertThatThrownBy(() -> parse("node.id=1", "node.id=2"))
-                .hasMessage("test.properties:3: node.id is set a second time; the first is at test.properties:2");
+        BrokerConfig config = parse("node.id=1", "node.id=2");
+        assertThat(config.nodeId()).isEqualTo(2);
+        assertThat(config.warnings())
+                .containsExactly("test.properties:3: node.id is also set at test.properties:2; the last value is used");
     }
 
     @Test
@@ -189,12 +191,12 @@ class BrokerConfigTest {
 
     @Test
     void allThatIsWrongIsNamedAtOnce() {
-        assertThatThrownBy(() -> parse("process.roles=broker", "num.partitions=x", "num.io.threads=8"))
+        assertThatThrownBy(() -> parse("num.partition=1", "num.partitions=x", "retention.ms=8"))
                 .hasMessage(
                         """
-                        test.properties:2: unknown key process.roles, which only Apache Kafka has; remove it
+                        test.properties:2: unknown key num.partition; did you mean num.partitions?
                         test.properties:3: num.partitions must be a whole number between 1 and 100000, not "x"
-                        test.properties:4: unknown key num.io.threads, which only Apache Kafka has; remove it""");
+                        test.properties:4: unknown key retention.ms; did you mean log.retention.ms?""");
     }
 
     @Test

@@ -21,7 +21,10 @@ import org.apache.kafka.common.TopicPartition;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** {@code kagami groups}: consumer groups, what they have committed and how far that is from the end. */
 @Command(
@@ -44,11 +47,17 @@ final class GroupsCommand implements Callable<Integer> {
     @Option(names = "--group", paramLabel = "NAME", split = ",", description = "Only these groups.")
     private List<String> names = List.of();
 
+    @Option(names = "--all-groups", description = "All groups (the default).")
+    private boolean allGroups;
+
     @Option(names = "--json", description = "Print JSON.")
     private boolean json;
 
     @Mixin
     private ConnectionOptions connection;
+
+    @Spec
+    private CommandSpec spec;
 
     private final Screen screen;
     private final Clusters clusters;
@@ -67,6 +76,9 @@ final class GroupsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        if (allGroups && !names.isEmpty()) {
+            throw new ParameterException(spec.commandLine(), "Use either --all-groups or --group, not both.");
+        }
         try (Wire wire = connection.connect(clusters)) {
             Groups groups = new Groups(wire);
             List<Listed> listed = groups.list().stream()

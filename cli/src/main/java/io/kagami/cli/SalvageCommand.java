@@ -45,19 +45,57 @@ final class SalvageCommand {
                             required = true,
                             paramLabel = "DIR",
                             description = "A directory of log.dirs, or its salvage directory.")
-                    Path dir) {
+                    Path dir,
+            @Option(names = "--json", description = "Print JSON.") boolean json) {
         Path salvage = Files.isDirectory(dir.resolve("salvage")) ? dir.resolve("salvage") : dir;
-        Table table = new Table("TOPIC", "PARTITION", "FIRST", "LAST", "BATCHES", "BYTES", "WHOLE", "FILE");
-        boolean whole = true;
-        for (Path file : files(salvage)) {
-            whole &= row(table, file);
-        }
-        if (table.size() == 0) {
+        List<Summary> summaries = files(salvage).stream().map(this::summarize).toList();
+        if (json) {
+            screen.out()
+                    .println(Json.write(summaries.stream().map(Summary::json).toList()));
+        } else if (summaries.isEmpty()) {
             screen.err().println("No salvaged batches in " + salvage + ".");
         } else {
+            Table table = new Table("TOPIC", "PARTITION", "FIRST", "LAST", "BATCHES", "BYTES", "WHOLE", "FILE");
+            summaries.forEach(summary -> summary.addTo(table));
             table.lines().forEach(screen.out()::println);
         }
-        return whole ? Shell.DONE : Shell.FAILED;
+        return summaries.stream().allMatch(Summary::whole) ? Shell.DONE : Shell.FAILED;
+    }
+
+    /** The readable part of one file. An unknown partition or offset is -1. */
+    private record Summary(
+            String topic,
+            int partition,
+            long firstOffset,
+            long lastOffset,
+            long batches,
+            long bytes,
+            boolean whole,
+            Path file) {
+        void addTo(Table table) {
+            table.row(
+                    topic,
+                    partition < 0 ? "?" : partition,
+                    firstOffset < 0 ? "-" : firstOffset,
+                    lastOffset < 0 ? "-" : lastOffset,
+                    batches,
+                    bytes,
+                    whole ? "yes" : "NO",
+                    file);
+        }
+
+        Map<String, Object> json() {
+            Map<String, Object> map = new LinkedHashMap<>();
+            map.put("topic", topic);
+            map.put("partition", Json.known(partition));
+            map.put("firstOffset", Json.known(firstOffset));
+            map.put("lastOffset", Json.known(lastOffset));
+            map.put("batches", batches);
+            map.put("bytes", bytes);
+            map.put("whole", whole);
+            map.put("file", file);
+            return map;
+        }
     }
 
     private static List<Path> files(Path salvage) {
@@ -70,7 +108,7 @@ final class SalvageCommand {
         }
     }
 
-    private boolean row(Table table, Path file) {
+    private Summary summarize(Path file) {
         long[] seen = {-1, -1, 0, 0};
         String damage = null;
         try {
@@ -84,20 +122,19 @@ final class SalvageCommand {
             damage = e.getMessage();
         }
         String log = String.valueOf(file.toAbsolutePath().getParent().getFileName());
-        int dash = log.lastIndexOf('-');
-        table.row(
-                dash < 0 ? log : log.substring(0, dash),
-                dash < 0 ? "?" : log.substring(dash + 1),
-                seen[0] < 0 ? "-" : seen[0],
-                seen[1] < 0 ? "-" : seen[1],
-                seen[2],
-                seen[3],
-                damage == null ? "yes" : "NO",
-                file);
+        int dash = log.matches(".*-\\d{1,9}") ? log.lastIndexOf('-') : -1;
         if (damage != null) {
             screen.err().println("kagami: " + damage);
         }
-        return damage == null;
+        return new Summary(
+                dash < 0 ? log : log.substring(0, dash),
+                dash < 0 ? -1 : Integer.parseInt(log.substring(dash + 1)),
+                seen[0],
+                seen[1],
+                seen[2],
+                seen[3],
+                damage == null,
+                file);
     }
 
     @Command(

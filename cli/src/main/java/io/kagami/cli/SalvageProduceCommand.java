@@ -1,6 +1,7 @@
 package io.kagami.cli;
 
 import io.kagami.cli.view.Bar;
+import io.kagami.cli.view.Json;
 import io.kagami.cli.view.LivePanel;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
@@ -17,7 +18,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -68,6 +71,9 @@ final class SalvageProduceCommand implements Callable<Integer> {
     @Option(names = "--yes", description = "Do it.")
     private boolean yes;
 
+    @Option(names = "--json", description = "Print JSON, one object per file.")
+    private boolean json;
+
     @Mixin
     private ConnectionOptions connection;
 
@@ -95,13 +101,24 @@ final class SalvageProduceCommand implements Callable<Integer> {
         }
         try (Wire wire = connection.connect(clusters)) {
             check(wire, jobs);
-            jobs.forEach(this::tell);
-            if (!yes) {
-                screen.err().println("Nothing was written. With --yes it is.");
-                return Shell.DONE;
+            if (!json) {
+                jobs.forEach(this::tell);
             }
-            for (Job job : jobs) {
-                write(wire, job);
+            List<Writing> writings =
+                    jobs.stream().map(job -> new Writing(wire, job)).toList();
+            try {
+                if (yes) {
+                    writings.forEach(Writing::run);
+                } else {
+                    screen.err().println("Nothing was written. With --yes it is.");
+                }
+            } finally {
+                // After a failure, too, a script needs to know how much was written.
+                if (json) {
+                    screen.out()
+                            .println(Json.write(
+                                    writings.stream().map(Writing::report).toList()));
+                }
             }
         }
         return Shell.DONE;
@@ -169,10 +186,6 @@ final class SalvageProduceCommand implements Callable<Integer> {
         }
     }
 
-    private void write(Wire wire, Job job) {
-        new Writing(wire, job).run();
-    }
-
     /** One file on its way. */
     private final class Writing {
         private final Job job;
@@ -213,12 +226,30 @@ final class SalvageProduceCommand implements Callable<Integer> {
             String where = written == 0
                     ? ""
                     : ", offsets " + writer.firstOffset() + " to " + (writer.endOffset() - 1) + " there";
-            screen.out().println("Wrote " + Numbers.of(written, "record") + " to " + writer + where + ".");
+            if (!json) {
+                screen.out().println("Wrote " + Numbers.of(written, "record") + " to " + writer + where + ".");
+            }
             if (writer.timesReplaced()) {
                 screen.err()
                         .println("Warning: " + topic + " gives records the broker's time (message.timestamp.type is"
                                 + " LogAppendTime); their own times are lost there.");
             }
+        }
+
+        Map<String, Object> report() {
+            Map<String, Object> map = new LinkedHashMap<>();
+            map.put("file", job.records().file());
+            map.put("topic", topic);
+            map.put("partition", job.partition());
+            map.put("records", job.records().count());
+            map.put("controlRecords", job.records().controls());
+            map.put("abortedRecords", job.records().aborted());
+            map.put("unfinishedRecords", job.records().unfinished());
+            map.put("dryRun", !yes);
+            map.put("written", written);
+            map.put("firstOffset", Json.known(written == 0 ? -1 : writer.firstOffset()));
+            map.put("lastOffset", Json.known(written == 0 ? -1 : writer.endOffset() - 1));
+            return map;
         }
 
         private void flush() {
@@ -228,6 +259,7 @@ final class SalvageProduceCommand implements Callable<Integer> {
             try {
                 writer.write(batch, codec);
             } catch (NotStored e) {
+                written += e.index();
                 throw explained(e);
             }
             written += batch.size();
@@ -240,7 +272,6 @@ final class SalvageProduceCommand implements Callable<Integer> {
 
         /** With the offsets that the records have in the file. */
         private Refused explained(NotStored e) {
-            long stored = written + e.index();
             long next = batch.get(e.index()).offset();
             String culprit = e.culprit() < 0
                     ? ""
@@ -251,7 +282,7 @@ final class SalvageProduceCommand implements Callable<Integer> {
                             + " first."
                     : "";
             return new Refused(
-                    e.getMessage() + "." + culprit + " " + Numbers.of(stored, "record") + " of "
+                    e.getMessage() + "." + culprit + " " + Numbers.of(written, "record") + " of "
                             + job.records().file() + " were written; go on with --from-offset " + next + "." + doubt,
                     e);
         }

@@ -17,7 +17,6 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "kagami",
         mixinStandardHelpOptions = true,
-        versionProvider = Shell.Version.class,
         synopsisSubcommandLabel = "COMMAND",
         description = "A standalone Kafka-wire-compatible mirroring broker.",
         commandListHeading = "%nCommands:%n",
@@ -55,7 +54,10 @@ public final class Shell implements Runnable {
                 .addSubcommand(new StorageCommand())
                 .addSubcommand(new CommandLine(new SalvageCommand(screen))
                         .addSubcommand(new SalvageProduceCommand(screen, clusters)))
-                .addSubcommand(new DemoCommand(screen));
+                .addSubcommand(new DemoCommand(screen))
+                .addSubcommand(new HelpCommand())
+                .addSubcommand(new VersionCommand());
+        provideVersion(line);
         line.setOut(screen.out());
         line.setErr(screen.err());
         line.setColorScheme(CommandLine.Help.defaultColorScheme(
@@ -75,6 +77,11 @@ public final class Shell implements Runnable {
             return WRONG_USAGE;
         });
         return line;
+    }
+
+    private static void provideVersion(CommandLine command) {
+        command.getCommandSpec().versionProvider(new Version());
+        command.getSubcommands().values().forEach(Shell::provideVersion);
     }
 
     private static String reason(Exception failure) {

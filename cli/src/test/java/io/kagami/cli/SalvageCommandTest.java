@@ -77,6 +77,19 @@ class SalvageCommandTest {
     }
 
     @Test
+    void listPrintsJson() throws IOException {
+        assertThat(shell.run("salvage", "list", "--dir", dir.toString(), "--json"))
+                .isZero();
+        assertThat(shell.out())
+                .startsWith("[")
+                .contains("\"topic\": \"my-topic\"", "\"partition\": 3", "\"lastOffset\": 9", "\"whole\": true");
+        Files.delete(file);
+        assertThat(shell.run("salvage", "list", "--dir", dir.toString(), "--json"))
+                .isZero();
+        assertThat(shell.out()).isEqualTo("[]\n");
+    }
+
+    @Test
     void missingFilesAreNamed() {
         assertThat(shell.run("salvage", "read", "/nowhere/x")).isEqualTo(1);
         assertThat(shell.err()).contains("/nowhere/x", "no such file");

@@ -110,6 +110,18 @@ class SalvageProduceCommandTest {
     }
 
     @Test
+    void jsonReportsADryRunAWriteAndAFailure() {
+        assertThat(produce("--json")).isZero();
+        assertThat(shell.out()).startsWith("[").contains("\"records\": 5", "\"dryRun\": true", "\"written\": 0");
+        assertThat(partitions.stored).isEmpty();
+        assertThat(produce("--json", "--yes")).isZero();
+        assertThat(shell.out()).startsWith("[").endsWith("]\n").contains("\"written\": 5", "\"lastOffset\": 4");
+        partitions.recordsMax = 0;
+        assertThat(produce("--json", "--yes")).isEqualTo(1);
+        assertThat(shell.out()).contains("\"dryRun\": false", "\"written\": 0");
+    }
+
+    @Test
     void anAnswerThatGotLostLeavesNoRecordTwice() {
         partitions.next.add(Next.LOSE_ANSWER);
         partitions.next.add(Next.REFUSE_CONNECTION);

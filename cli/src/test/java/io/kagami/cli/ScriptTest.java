@@ -94,6 +94,11 @@ class ScriptTest {
     }
 
     @Test
+    void theServerPrintsItsVersionWithoutStarting() throws Exception {
+        assertThat(run(own(), home.resolve("bin/kagami"), "server", "-V").out()).startsWith("kagami ");
+    }
+
+    @Test
     void symbolicLinksAreFollowed() throws Exception {
         Path link = Files.createSymbolicLink(dir.resolve("link"), Path.of("a place/kagami/bin/kagami"));
         Path again = Files.createSymbolicLink(dir.resolve("again"), link);

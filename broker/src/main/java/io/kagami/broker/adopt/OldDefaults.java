@@ -1,15 +1,12 @@
 package io.kagami.broker.adopt;
 
 import io.kagami.broker.api.TopicConfigs;
-import java.io.IOException;
-import java.io.Reader;
-import java.nio.file.Files;
+import io.kagami.protocol.config.InvalidConfig;
+import io.kagami.protocol.config.PropertiesFile;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.TreeMap;
 
 /**
@@ -30,17 +27,19 @@ final class OldDefaults {
 
     /** @throws AdoptionFailed when the file cannot be read */
     static Map<String, String> read(Path file) {
-        Properties properties = new Properties();
-        try (Reader in = Files.newBufferedReader(file)) {
-            properties.load(in);
-        } catch (IOException | IllegalArgumentException e) {
-            throw new AdoptionFailed("cannot read the old configuration " + file + ": " + e, e);
+        try {
+            // Other keys may refer to secrets that only the old broker can resolve.
+            return PropertiesFile.read(file, Map.of(), (key, value) -> !setsTopicDefault(key))
+                    .values();
+        } catch (InvalidConfig e) {
+            throw new AdoptionFailed("cannot read the old configuration: " + e.getMessage(), e);
         }
-        Map<String, String> values = new HashMap<>();
-        properties
-                .stringPropertyNames()
-                .forEach(key -> values.put(key, properties.getProperty(key).strip()));
-        return values;
+    }
+
+    private static boolean setsTopicDefault(String key) {
+        return TopicConfigs.ofBrokerKey(key).isPresent()
+                || COARSE.values().stream().flatMap(List::stream).anyMatch(coarse -> coarse.key()
+                        .equals(key));
     }
 
     /**

@@ -77,6 +77,7 @@ public final class StorageCommand {
         }
         try (DirectoryLocks locks = new DirectoryLocks()) {
             BrokerConfig config = BrokerConfig.load(options.config(), List.of());
+            config.warnings().forEach(warning -> err.println("Warning: " + warning));
             return new StorageCommand(out, options, config).run(locks);
         } catch (AdoptionFailed | ConfigFault | StorageFault | StoreFault e) {
             err.println("kagami: " + e.getMessage());
@@ -96,11 +97,13 @@ public final class StorageCommand {
         Set<String> flags = new HashSet<>();
         while (!rest.isEmpty()) {
             String arg = rest.remove();
-            if (FILES.contains(arg)) {
-                if (rest.isEmpty()) {
-                    throw new IllegalArgumentException("nothing follows " + arg);
+            String[] option = arg.split("=", 2);
+            if (FILES.contains(option[0])) {
+                String value = option.length == 2 ? option[1] : rest.poll();
+                if (value == null || value.isEmpty()) {
+                    throw new IllegalArgumentException(option[0] + " requires a value");
                 }
-                files.put(arg, Path.of(rest.remove()));
+                files.put(option[0], Path.of(value));
             } else if (arg.equals("--move") || arg.equals("--yes")) {
                 flags.add(arg);
             } else if (arg.startsWith("-")) {

@@ -1,8 +1,10 @@
 package io.kagami.broker.api;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 
@@ -51,6 +53,12 @@ public final class ChangeableConfigs {
     /** Whether a broker of Apache Kafka 4.4 has such a config. */
     public static boolean isOfKafka(String name) {
         return ROWS.containsKey(name) || FixedConfigs.NAMES.contains(name);
+    }
+
+    /** The names for which {@link #isOfKafka} is true. */
+    public static List<String> kafkaNames() {
+        return Stream.concat(ROWS.keySet().stream(), FixedConfigs.NAMES.stream())
+                .toList();
     }
 
     /** Why a config cannot have this value, in Kafka's words; empty when it can, and for configs that are not among these. */
