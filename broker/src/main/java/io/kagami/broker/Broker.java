@@ -152,6 +152,7 @@ public final class Broker implements AutoCloseable {
             Files.createDirectories(config.logDirs().get(0));
         }
         config.logDirs().forEach(Adoption::refuseUnfinished);
+        Adoption.refuseKafkaMetadata(config.metadataDir());
         refuseToForget();
         cluster = begun(
                 "metadata",

@@ -103,6 +103,13 @@ class ServerFileTest {
     }
 
     @Test
+    void kafkasOwnMetadataDirectoryIsRefused() throws IOException {
+        Files.createDirectory(dir.resolve("__cluster_metadata-0"));
+        BrokerConfig config = load("log.dirs=" + dir, "metadata.log.dir=" + dir, "listeners=PLAINTEXT://127.0.0.1:0");
+        assertThatThrownBy(() -> start(config)).hasMessageContaining("kagami storage adopt");
+    }
+
+    @Test
     void listenerNamesAndProtocolsIgnoreCase() {
         assertThat(parse(
                                 "listeners=plaintext://127.0.0.1:1,in://127.0.0.1:2",

@@ -1,5 +1,6 @@
 package io.kagami.broker.adopt;
 
+import io.kagami.broker.cluster.ClusterReader;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.core.adopt.Journal;
 import io.kagami.broker.core.adopt.Journal.Way;
@@ -99,6 +100,15 @@ public final class Adoption {
                     + " --config FILE --yes. Or give it up: delete " + directory.resolve(JOURNAL)
                     + "; what has been taken over is then renamed to *-stray");
         });
+    }
+
+    /** A broker started with Kafka's own server file would find no topics there and treat every log as a stray. */
+    public static void refuseKafkaMetadata(Path metadataDir) {
+        if (Files.isDirectory(metadataDir.resolve(KafkaMetadataReader.DIRECTORY)) && !ClusterReader.isMetadata(metadataDir)) {
+            throw new AdoptionFailed(
+                    metadataDir + " holds the metadata log of an Apache Kafka node. Set metadata.log.dir"
+                            + " and log.dirs to new directories; kagami storage adopt imports Kafka's data");
+        }
     }
 
     /** Begins; from here on the adoption is either finished or found unfinished. */
