@@ -41,7 +41,7 @@ final class LiveConfig implements BrokerChanges {
     /** What all logs on their way to another data directory together may copy; 0 holds them up. No key of the file, as in Apache Kafka. */
     synchronized long moveBytesPerSecond() {
         String wanted = changed.get(MOVES_THROTTLE);
-        return wanted == null ? Long.MAX_VALUE : Long.parseLong(wanted.strip());
+        return wanted == null ? Long.MAX_VALUE : Long.parseLong(wanted.trim());
     }
 
     /** Called at once, and whenever something else holds. */

@@ -37,7 +37,7 @@ final class GroupConfigs {
         Span span(BrokerValues broker) {
             String name = key.substring("consumer.".length());
             return new Span(
-                    Integer.parseInt(ofBroker(broker).get(0).value().strip()),
+                    Integer.parseInt(ofBroker(broker).get(0).value().trim()),
                     number(broker, "group.consumer.min." + name, usual.min()),
                     number(broker, "group.consumer.max." + name, usual.max()));
         }

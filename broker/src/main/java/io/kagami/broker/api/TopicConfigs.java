@@ -145,23 +145,26 @@ public final class TopicConfigs {
         }
     }
 
-    /** Sizes and times of a topic's logs. The values must have passed {@link #problem}. */
+    /**
+     * Sizes and times of a topic's logs. The values must have passed {@link #problem}. That check trims as
+     * {@link String#trim} does, control characters included, so every reader of a stored value must do the same.
+     */
     public static LogOptions logOptions(Map<String, String> overrides, Map<String, String> defaults) {
         String internal = value(OwnTopics.INTERNAL_SEGMENT_BYTES, overrides, defaults);
         String segmentBytes =
                 internal != null ? internal : value(TopicConfig.SEGMENT_BYTES_CONFIG, overrides, defaults);
         // Kafka takes the smallest at its word and rolls at each batch; an index is sparse, a small one saves nothing
         int indexBytes = Integer.parseInt(value(TopicConfig.SEGMENT_INDEX_BYTES_CONFIG, overrides, defaults)
-                .strip());
+                .trim());
         String policy = value(TopicConfig.CLEANUP_POLICY_CONFIG, overrides, defaults);
         return new LogOptions(
-                Integer.parseInt(segmentBytes.strip()),
+                Integer.parseInt(segmentBytes.trim()),
                 number(TopicConfig.SEGMENT_MS_CONFIG, overrides, defaults),
                 number(TopicConfig.SEGMENT_JITTER_MS_CONFIG, overrides, defaults),
                 (int) number(TopicConfig.INDEX_INTERVAL_BYTES_CONFIG, overrides, defaults),
                 Math.max(INDEX_BYTES_MIN, indexBytes),
                 Boolean.parseBoolean(value(TopicConfig.PREALLOCATE_CONFIG, overrides, defaults)
-                        .strip()),
+                        .trim()),
                 LogOptions.DEFAULT.producerExpiryMs(),
                 new LogOptions.Retention(
                         policy.contains(TopicConfig.CLEANUP_POLICY_DELETE),
@@ -174,14 +177,14 @@ public final class TopicConfigs {
                         number(TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG, overrides, defaults),
                         number(TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG, overrides, defaults),
                         Double.parseDouble(value(TopicConfig.MIN_CLEANABLE_DIRTY_RATIO_CONFIG, overrides, defaults)
-                                .strip())),
+                                .trim())),
                 new LogOptions.Flush(
                         number(TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG, overrides, defaults),
                         number(TopicConfig.FLUSH_MS_CONFIG, overrides, defaults)));
     }
 
     private static long number(String name, Map<String, String> overrides, Map<String, String> defaults) {
-        return Long.parseLong(value(name, overrides, defaults).strip());
+        return Long.parseLong(value(name, overrides, defaults).trim());
     }
 
     /** Kafka takes a list that names a value twice, though its check of the single value does not. */

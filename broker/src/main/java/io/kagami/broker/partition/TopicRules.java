@@ -63,6 +63,6 @@ public record TopicRules(
     private static String value(
             String key, String fallback, Map<String, String> overrides, Map<String, String> defaults) {
         String own = overrides.get(key);
-        return (own != null ? own : defaults.getOrDefault(key, fallback)).strip();
+        return (own != null ? own : defaults.getOrDefault(key, fallback)).trim();
     }
 }

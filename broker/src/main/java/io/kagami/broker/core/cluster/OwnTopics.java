@@ -28,7 +28,7 @@ public final class OwnTopics {
     private record Range(String min, String max) {
         /** The value itself when it is within; it was checked to be a number. */
         String nearest(String value) {
-            double number = Double.parseDouble(value.strip());
+            double number = Double.parseDouble(value.trim());
             return number < Double.parseDouble(min) ? min : number <= Double.parseDouble(max) ? value : max;
         }
     }
