@@ -1,0 +1,129 @@
+package io.kagami.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Test;
+
+/** Opens data directories that the first release wrote. The README beside the fixtures describes their content. */
+class FormatVersion1IT {
+    private static final Duration SOON = Duration.ofSeconds(60);
+
+    private static KagamiProcess open(String fixture) throws IOException {
+        // The fixtures age, and their committed offsets must not expire.
+        KagamiProcess kagami =
+                KagamiProcess.stopped("format-1-" + fixture, Map.of("offsets.retention.minutes", "2147483647"));
+        try (ZipInputStream zip =
+                new ZipInputStream(FormatVersion1IT.class.getResourceAsStream("/format-1/" + fixture + ".zip"))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                if (!entry.isDirectory()) {
+                    Path file = kagami.data().resolve(entry.getName());
+                    Files.createDirectories(file.getParent());
+                    Files.copy(zip, file);
+                }
+            }
+        }
+        kagami.start();
+        return kagami;
+    }
+
+    @Test
+    void aHealthyDirectoryOpensWholeAndItsMirrorContinues() throws IOException {
+        try (KagamiProcess source = open("source");
+                KagamiProcess kagami = open("healthy");
+                Admin admin = Fill.admin(kagami.bootstrap());
+                Operator operator = new Operator(kagami)) {
+            for (String topic : List.of("local", "running", "paused", "stopped")) {
+                assertThat(values(kagami, topic, "read_committed")).containsExactly("a", "b", "c");
+                ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+                var config =
+                        Fill.get(admin.describeConfigs(List.of(resource)).all()).get(resource);
+                assertThat(config.get("max.message.bytes").value()).isEqualTo("500000");
+                assertThat(config.get("segment.ms").value())
+                        .as("dynamic broker default")
+                        .isEqualTo("7200000");
+            }
+            Map.of("readers", "local", "billing", "running").forEach((group, topic) -> assertThat(
+                            Fill.get(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
+                                    .get(new TopicPartition(topic, 0))
+                                    .offset())
+                    .isEqualTo(2));
+
+            // Fencing aborts the open transaction only if the coordinator has loaded it.
+            try (var producer = Fill.producer(kagami.bootstrap(), Map.of("transactional.id", "payer"))) {
+                producer.initTransactions();
+            }
+            Fill.one(kagami.bootstrap(), "payments", "stopped");
+            assertThat(values(kagami, "payments", "read_uncommitted"))
+                    .containsExactly("a", "b", "c", "committed", "aborted", "open", "served");
+            assertThat(values(kagami, "payments", "read_committed"))
+                    .containsExactly("a", "b", "c", "committed", "served");
+
+            assertThat(operator.receipts("stopped")).singleElement().satisfies(receipt -> assertThat(receipt)
+                    .containsEntry("mirror", "dr"));
+            assertContinues(source, kagami, "dr", "running");
+            assertThat(kagami.states("dr"))
+                    .isEqualTo(Map.of("running-0", "MIRRORING", "paused-0", "PAUSED", "stopped-0", "STOPPED"));
+        }
+    }
+
+    @Test
+    void storedMirrorsThatCannotStartFailAloneAndCanBeAlteredOrDeleted() throws IOException {
+        try (KagamiProcess source = open("source");
+                KagamiProcess kagami = open("unstartable")) {
+            try (Operator operator = new Operator(kagami)) {
+                assertThat(operator.describe("spaces").sourceStatus()).contains("bootstrap.servers", "commas");
+                assertThat(values(kagami, "paused", "read_committed")).containsExactly("a", "b", "c");
+                for (String usable : List.of("scheme", "quoted")) {
+                    Eventually.succeeds(
+                            SOON, () -> assertThat(operator.describe(usable).sourceStatus())
+                                    .containsIgnoringCase("refused"));
+                }
+                operator.delete("spaces-empty");
+                operator.delete("scheme");
+            }
+            assertContinues(source, kagami, "spaces", "paused");
+            assertContinues(source, kagami, "quoted", "running");
+            kagami.restart();
+            assertThat(kagami.mirrors("--list").ok().out())
+                    .contains("spaces", "quoted")
+                    .doesNotContain("spaces-empty", "scheme");
+        }
+    }
+
+    /** Points the mirror at the source's present port and expects a new record to arrive. */
+    private static void assertContinues(KagamiProcess source, KagamiProcess kagami, String mirror, String topic) {
+        Cli.kagami(
+                        "configs",
+                        "--bootstrap-server",
+                        kagami.bootstrap(),
+                        "--alter",
+                        "--entity-type",
+                        "cluster-mirrors",
+                        "--entity-name",
+                        mirror,
+                        "--add-config",
+                        "bootstrap.servers=" + source.bootstrap())
+                .ok();
+        Fill.one(source.bootstrap(), topic);
+        Eventually.mirrored(SOON, source.bootstrap(), kagami.bootstrap(), List.of(topic));
+        RawComparer.assertIdentical(source.bootstrap(), kagami.bootstrap(), topic);
+    }
+
+    private static List<String> values(KagamiProcess kagami, String topic, String isolation) {
+        return Reading.all(kagami.bootstrap(), topic, isolation).stream()
+                .skip(1)
+                .map(line -> line.substring(line.lastIndexOf(' ') + 1))
+                .toList();
+    }
+}
