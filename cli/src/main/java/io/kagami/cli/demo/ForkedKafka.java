@@ -41,7 +41,8 @@ public final class ForkedKafka implements AutoCloseable {
      * @param props into every broker's properties; a key {@code node2:x} goes into that node's only
      * @param heap of each broker, such as {@code 512m}
      */
-    public record Options(String version, int brokers, Path dir, Map<String, String> props, String heap) {
+    public record Options(
+            String version, int brokers, Path dir, Map<String, String> props, String heap, Extensions extensions) {
         public Options {
             if (brokers < 1) {
                 throw new IllegalArgumentException("a cluster needs a broker, not " + brokers);
@@ -49,8 +50,30 @@ public final class ForkedKafka implements AutoCloseable {
             props = Map.copyOf(props);
         }
 
+        public Options(String version, int brokers, Path dir, Map<String, String> props, String heap) {
+            this(version, brokers, dir, props, heap, Extensions.NONE);
+        }
+
         public static Options of(String version, Path dir) {
             return new Options(version, 1, dir, Map.of(), "512m");
+        }
+    }
+
+    /**
+     * What a secured cluster needs in addition to broker properties.
+     *
+     * @param listeners opened by node 1 in addition to its PLAINTEXT listener
+     * @param jvmOptions added to the command line of every broker
+     * @param jars added to the class path
+     */
+    public record Extensions(List<Listener> listeners, List<String> jvmOptions, List<Path> jars) {
+        static final Extensions NONE = new Extensions(List.of(), List.of(), List.of());
+    }
+
+    /** A listener that binds to 127.0.0.1 and is advertised as localhost, because Kerberos needs a host name. */
+    public record Listener(String name, String securityProtocol, int port) {
+        public String address() {
+            return "localhost:" + port;
         }
     }
 
@@ -64,7 +87,7 @@ public final class ForkedKafka implements AutoCloseable {
 
     private ForkedKafka(Options options, List<String> classPath) {
         this.options = options;
-        this.classPath = classPath;
+        this.classPath = List.copyOf(classPath);
         this.files = new KafkaFiles(options);
         this.nodes = new ChildJvm[options.brokers()];
         this.killedAtNanos = new long[options.brokers()];
@@ -76,7 +99,8 @@ public final class ForkedKafka implements AutoCloseable {
      * @throws DemoFailed when a child dies or is not ready in time; carries the end of its log
      */
     public static ForkedKafka start(Options options) {
-        List<String> classPath = KafkaJars.classPath(options.version(), line -> LOG.info("{}", line));
+        List<String> classPath = new ArrayList<>(KafkaJars.classPath(options.version(), line -> LOG.info("{}", line)));
+        options.extensions().jars().forEach(jar -> classPath.add(jar.toString()));
         ForkedKafka kafka = new ForkedKafka(options, classPath);
         Random random = new Random();
         for (int attempt = 1; ; attempt++) {
@@ -270,10 +294,12 @@ public final class ForkedKafka implements AutoCloseable {
     }
 
     private void spawn(int node) {
+        List<String> jvmOptions = new ArrayList<>(files.jvmOptions(options.heap(), ""));
+        jvmOptions.addAll(options.extensions().jvmOptions());
         nodes[node - 1] = ChildJvm.start(
                 "Kafka node " + node,
                 ChildJvm.java(
-                        files.jvmOptions(options.heap(), ""),
+                        jvmOptions,
                         classPath,
                         "kafka.Kafka",
                         List.of(files.properties(node).toString())),

@@ -116,20 +116,38 @@ final class KafkaFiles {
         boolean controller = node <= controllers;
         lines.add("node.id=" + node);
         lines.add("process.roles=broker" + (controller ? ",controller" : ""));
-        lines.add("listeners=PLAINTEXT://127.0.0.1:" + port
-                + (controller ? ",CONTROLLER://127.0.0.1:" + controllerPorts.get(node - 1) : ""));
-        lines.add("advertised.listeners=PLAINTEXT://127.0.0.1:" + port);
+        listenerLines(
+                lines,
+                node,
+                port,
+                controller ? List.of("CONTROLLER://127.0.0.1:" + controllerPorts.get(node - 1)) : List.of());
         lines.add("controller.quorum.voters=" + voters);
         lines.add("controller.listener.names=CONTROLLER");
-        lines.add("listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT");
     }
 
-    private static void zookeeperLines(StringJoiner lines, int node, int port, int zookeeperPort) {
+    private void zookeeperLines(StringJoiner lines, int node, int port, int zookeeperPort) {
         lines.add("broker.id=" + node);
-        lines.add("listeners=PLAINTEXT://127.0.0.1:" + port);
+        listenerLines(lines, node, port, List.of());
         lines.add("zookeeper.connect=127.0.0.1:" + zookeeperPort);
         lines.add("zookeeper.connection.timeout.ms=30000");
         lines.add("zookeeper.session.timeout.ms=3000");
+    }
+
+    private void listenerLines(StringJoiner lines, int node, int port, List<String> notAdvertised) {
+        List<String> bound = new ArrayList<>(List.of("PLAINTEXT://127.0.0.1:" + port));
+        List<String> advertised = new ArrayList<>(bound);
+        List<String> protocols = new ArrayList<>(List.of("CONTROLLER:PLAINTEXT", "PLAINTEXT:PLAINTEXT"));
+        bound.addAll(notAdvertised);
+        if (node == 1) {
+            for (ForkedKafka.Listener listener : options.extensions().listeners()) {
+                bound.add(listener.name() + "://127.0.0.1:" + listener.port());
+                advertised.add(listener.name() + "://" + listener.address());
+                protocols.add(listener.name() + ":" + listener.securityProtocol());
+            }
+        }
+        lines.add("listeners=" + String.join(",", bound));
+        lines.add("advertised.listeners=" + String.join(",", advertised));
+        lines.add("listener.security.protocol.map=" + String.join(",", protocols));
     }
 
     private void commonLines(StringJoiner lines, int node) {
