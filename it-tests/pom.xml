@@ -9,6 +9,8 @@
 
   <properties>
     <jmh.version>1.37</jmh.version>
+    <bouncycastle.version>1.84</bouncycastle.version>
+    <kerby.version>2.1.0</kerby.version>
     <!-- the test JVMs mostly wait for others -->
     <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
   </properties>
@@ -28,6 +30,21 @@
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><scope>test</scope></dependency>
     <!-- comes with Testcontainers; named because a test stops and kills containers through it -->
     <dependency><groupId>com.github.docker-java</groupId><artifactId>docker-java-api</artifactId><version>3.7.1</version><scope>test</scope></dependency>
+    <!-- certificates and a Kerberos KDC for secured sources -->
+    <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>org.bouncycastle</groupId><artifactId>bcprov-jdk18on</artifactId><version>${bouncycastle.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>org.apache.kerby</groupId><artifactId>kerb-core</artifactId><version>${kerby.version}</version><scope>test</scope></dependency>
+    <dependency>
+      <groupId>org.apache.kerby</groupId><artifactId>kerb-simplekdc</artifactId><version>${kerby.version}</version><scope>test</scope>
+      <exclusions>
+        <!-- Testcontainers brings another version -->
+        <exclusion><groupId>commons-io</groupId><artifactId>commons-io</artifactId></exclusion>
+        <!-- used only by the remote administration tool -->
+        <exclusion><groupId>org.jboss.xnio</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>org.jline</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>com.jcraft</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
+    </dependency>
     <!-- benchmarks that are started by hand -->
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version><scope>test</scope></dependency>
   </dependencies>

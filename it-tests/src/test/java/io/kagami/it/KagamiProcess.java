@@ -54,6 +54,7 @@ final class KagamiProcess implements AutoCloseable {
     private final String heap;
     private final Map<String, String> config = new LinkedHashMap<>();
     private String jvmOptions = "";
+    private String failpointOption = "";
     private int filesMax;
     private Process process;
 
@@ -94,6 +95,12 @@ final class KagamiProcess implements AutoCloseable {
     /** What every later start may have of open files and connections. */
     KagamiProcess filesMax(int most) {
         filesMax = most;
+        return this;
+    }
+
+    /** Sets additional JVM options for every later start. */
+    KagamiProcess jvmOptions(List<String> options) {
+        jvmOptions = String.join(" ", options);
         return this;
     }
 
@@ -138,7 +145,7 @@ final class KagamiProcess implements AutoCloseable {
                     .put(
                             "KAGAMI_JVM_OPTS",
                             "-Dio.netty.leakDetection.level=paranoid -XX:MaxDirectMemorySize=256m " + FIRST_COMPILER
-                                    + jvmOptions);
+                                    + jvmOptions + " " + failpointOption);
             process = builder.start();
             Process started = process;
             Runtime.getRuntime().addShutdownHook(new Thread(started::destroyForcibly, "end-" + name));
@@ -251,7 +258,7 @@ final class KagamiProcess implements AutoCloseable {
 
     /** Of the next start: the process halts where the failpoint is; null for none. */
     void failpoint(String name) {
-        jvmOptions = name == null ? "" : "-Dkagami.failpoint=" + name;
+        failpointOption = name == null ? "" : "-Dkagami.failpoint=" + name;
     }
 
     /** Waits until the process has halted at its failpoint. */
