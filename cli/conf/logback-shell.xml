@@ -9,6 +9,8 @@
     </encoder>
   </appender>
   <logger name="io.netty" level="INFO"/>
+  <!-- These classes log tokens and token server responses. Kagami reports their errors itself, without secrets. -->
+  <logger name="org.apache.kafka.common.security" level="OFF"/>
   <root level="DEBUG">
     <appender-ref ref="STDERR"/>
   </root>

@@ -11,6 +11,8 @@
   <logger name="io.netty" level="WARN"/>
   <logger name="net.openhft" level="WARN"/>
   <logger name="org.apache.kafka" level="WARN"/>
+  <!-- These classes log tokens and token server responses. Kagami reports their errors itself, without secrets. -->
+  <logger name="org.apache.kafka.common.security" level="OFF"/>
   <root level="INFO">
     <appender-ref ref="STDOUT"/>
   </root>

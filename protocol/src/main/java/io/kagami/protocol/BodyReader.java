@@ -97,6 +97,12 @@ final class BodyReader {
         return value;
     }
 
+    /** A structure whose reader ends with {@link #tagged}. */
+    <T> T taggedStruct(Supplier<T> fields) {
+        charge(STRUCT_BYTES);
+        return fields.get();
+    }
+
     void tags() {
         for (int left = tagCount(); left > 0; left--) {
             in.readUnsignedVarint();

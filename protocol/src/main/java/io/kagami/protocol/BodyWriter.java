@@ -71,6 +71,15 @@ final class BodyWriter {
         out.writeBytes(bytes);
     }
 
+    /** Ends a structure, with tagged field 0 only if it is present. */
+    void tagged(boolean present, Consumer<BodyWriter> field) {
+        if (present) {
+            tagged(field);
+        } else {
+            tags();
+        }
+    }
+
     byte[] bytes() {
         return out.toByteArray();
     }

@@ -22,6 +22,14 @@ public final class MirrorMessages {
         }
     }
 
+    /** A null value deletes its key. Printing shows the keys only. */
+    public record AlterClusterMirrorRequest(String mirror, Map<String, String> changes) implements Body {
+        @Override
+        public String toString() {
+            return "AlterClusterMirrorRequest[mirror=" + mirror + ", changes=" + changes.keySet() + "]";
+        }
+    }
+
     public record DeleteClusterMirrorRequest(String mirror) implements Body {}
 
     /**
@@ -46,7 +54,13 @@ public final class MirrorMessages {
     public record ListClusterMirrorsResponse(short errorCode, String errorMessage, List<MirrorListing> mirrors)
             implements Body {}
 
-    public record MirrorListing(String mirror, int topics, String sourceClusterId, String sourceBootstrapServers) {}
+    /** @param sourceStatus as in {@link MirrorDescription}; null if the broker does not report it */
+    public record MirrorListing(
+            String mirror, int topics, String sourceClusterId, String sourceBootstrapServers, String sourceStatus) {
+        public MirrorListing(String mirror, int topics, String sourceClusterId, String sourceBootstrapServers) {
+            this(mirror, topics, sourceClusterId, sourceBootstrapServers, null);
+        }
+    }
 
     /**
      * Reads a piece of the loss ledger.
@@ -120,9 +134,20 @@ public final class MirrorMessages {
      * @param mirrors empty: all
      * @param withPartitions false leaves the partitions of every topic out of the answer
      * @param sourceClusterId with {@code topicIds}: last mirrored positions are asked for, of mirrors from this cluster; null when none are
+     * @param checkSource first contact each source, and evaluate the filters and ACLs there
      */
     public record DescribeClusterMirrorsRequest(
-            List<String> mirrors, boolean withPartitions, String sourceClusterId, List<Uuid> topicIds) implements Body {
+            List<String> mirrors,
+            boolean withPartitions,
+            String sourceClusterId,
+            List<Uuid> topicIds,
+            boolean checkSource)
+            implements Body {
+        public DescribeClusterMirrorsRequest(
+                List<String> mirrors, boolean withPartitions, String sourceClusterId, List<Uuid> topicIds) {
+            this(mirrors, withPartitions, sourceClusterId, topicIds, false);
+        }
+
         /** With partitions, without positions. */
         public DescribeClusterMirrorsRequest(List<String> mirrors) {
             this(mirrors, true, null, List.of());
@@ -170,6 +195,7 @@ public final class MirrorMessages {
      * @param syncs how the loops stand that take over what is not data
      * @param retryAttemptsMax after so many attempts a partition's failure is permanent; 0 = none is made
      * @param losses what the loss ledger has of the mirror
+     * @param check null unless it was requested
      */
     public record MirrorDescription(
             String mirror,
@@ -181,7 +207,48 @@ public final class MirrorMessages {
             List<MirrorTopicDescription> topics,
             List<MirrorSync> syncs,
             int retryAttemptsMax,
-            List<MirrorLoss> losses) {
+            List<MirrorLoss> losses,
+            SourceCheck check) {
+        public MirrorDescription(
+                String mirror,
+                short errorCode,
+                String errorMessage,
+                String sourceClusterId,
+                String sourceBootstrapServers,
+                String sourceStatus,
+                List<MirrorTopicDescription> topics,
+                List<MirrorSync> syncs,
+                int retryAttemptsMax,
+                List<MirrorLoss> losses) {
+            this(
+                    mirror,
+                    errorCode,
+                    errorMessage,
+                    sourceClusterId,
+                    sourceBootstrapServers,
+                    sourceStatus,
+                    topics,
+                    syncs,
+                    retryAttemptsMax,
+                    losses,
+                    null);
+        }
+
+        public MirrorDescription with(SourceCheck result) {
+            return new MirrorDescription(
+                    mirror,
+                    errorCode,
+                    errorMessage,
+                    sourceClusterId,
+                    sourceBootstrapServers,
+                    sourceStatus,
+                    topics,
+                    syncs,
+                    retryAttemptsMax,
+                    losses,
+                    result);
+        }
+
         /** With no word about what goes on beside the topics. */
         public MirrorDescription(
                 String mirror,
@@ -204,6 +271,17 @@ public final class MirrorMessages {
                     List.of());
         }
     }
+
+    /** What a mirror's filters match on its source now, and what would keep it from mirroring as configured. */
+    public record SourceCheck(List<PatternMatch> matches, List<String> warnings) {}
+
+    /**
+     * One pattern of a filter.
+     *
+     * @param count number of matching names
+     * @param examples the first of them, in order
+     */
+    public record PatternMatch(String key, String pattern, int count, List<String> examples) {}
 
     /** Number of entries of one kind in the loss ledger. */
     public record MirrorLoss(String kind, long entries) {}

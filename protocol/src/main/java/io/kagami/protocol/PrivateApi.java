@@ -14,11 +14,13 @@ public enum PrivateApi {
     DESCRIBE_CLUSTER_MIRRORS(10007),
     RECOVER_MIRROR_TOPICS(10008),
     READ_MIRROR_LEDGER(10009),
-    /** Between brokers, as those that follow. */
+    /** Between brokers, as the next three. */
     READ_MIRROR_STATES(10010),
     WRITE_MIRROR_STATES(10011),
     READ_MIRROR_OFFSETS(10012),
-    BUMP_LEADER_EPOCHS(10013);
+    BUMP_LEADER_EPOCHS(10013),
+    /** From clients. As IncrementalAlterConfigs on a mirror, without Kafka's limit of 32,767 bytes per value. */
+    ALTER_CLUSTER_MIRROR(10014);
 
     private static final PrivateApi[] VALUES = values();
 

@@ -1,5 +1,6 @@
 package io.kagami.protocol;
 
+import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
@@ -19,12 +20,14 @@ import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.MirroredCut;
 import io.kagami.protocol.MirrorMessages.MirroredPosition;
 import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
+import io.kagami.protocol.MirrorMessages.PatternMatch;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorStatesResponse;
+import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import java.util.LinkedHashMap;
@@ -39,6 +42,7 @@ final class PrivateBodies {
     static Class<? extends Body> type(PrivateApi api, boolean request) {
         return switch (api) {
             case CREATE_CLUSTER_MIRROR -> request ? CreateClusterMirrorRequest.class : MirrorResponse.class;
+            case ALTER_CLUSTER_MIRROR -> request ? AlterClusterMirrorRequest.class : MirrorResponse.class;
             case DELETE_CLUSTER_MIRROR -> request ? DeleteClusterMirrorRequest.class : MirrorResponse.class;
             case START_MIRROR_TOPICS,
                     STOP_MIRROR_TOPICS,
@@ -68,6 +72,8 @@ final class PrivateBodies {
         }
         if (type == CreateClusterMirrorRequest.class) {
             body = new CreateClusterMirrorRequest(in.string(), configs(in));
+        } else if (type == AlterClusterMirrorRequest.class) {
+            body = new AlterClusterMirrorRequest(in.string(), configs(in));
         } else if (type == DeleteClusterMirrorRequest.class) {
             body = new DeleteClusterMirrorRequest(in.string());
         } else if (type == MirrorTopicsRequest.class) {
@@ -82,20 +88,20 @@ final class PrivateBodies {
             body = new ListClusterMirrorsRequest();
         } else if (type == ListClusterMirrorsResponse.class) {
             body = new ListClusterMirrorsResponse(
-                    in.int16(), in.nullableString(), in.list(() -> in.struct(() -> listing(in))));
+                    in.int16(), in.nullableString(), in.list(() -> in.taggedStruct(() -> listing(in))));
         } else if (type == ReadMirrorLedgerRequest.class) {
             body = new ReadMirrorLedgerRequest(in.bool(), in.nullableString(), in.list(in::string), in.int64());
         } else if (type == ReadMirrorLedgerResponse.class) {
             body = new ReadMirrorLedgerResponse(in.int16(), in.nullableString(), in.list(in::string), in.int64());
         } else if (type == DescribeClusterMirrorsRequest.class) {
-            body = new DescribeClusterMirrorsRequest(
-                    in.list(in::string), in.bool(), in.nullableString(), in.list(in::uuid));
+            return new DescribeClusterMirrorsRequest(
+                    in.list(in::string), in.bool(), in.nullableString(), in.list(in::uuid), in.tagged(in::bool, false));
         } else {
             return new DescribeClusterMirrorsResponse(
                     in.int16(),
                     in.nullableString(),
                     in.nullableString(),
-                    in.list(() -> in.struct(() -> description(in))),
+                    in.list(() -> in.taggedStruct(() -> description(in))),
                     in.list(() -> in.struct(() -> position(in))),
                     in.tagged(
                             () -> in.list(() ->
@@ -110,11 +116,10 @@ final class PrivateBodies {
         BodyWriter out = new BodyWriter();
         if (body instanceof CreateClusterMirrorRequest b) {
             out.string(b.mirror());
-            out.list(b.configs().entrySet(), entry -> {
-                out.string(entry.getKey());
-                out.nullableString(entry.getValue());
-                out.tags();
-            });
+            configs(out, b.configs());
+        } else if (body instanceof AlterClusterMirrorRequest b) {
+            out.string(b.mirror());
+            configs(out, b.changes());
         } else if (body instanceof DeleteClusterMirrorRequest b) {
             out.string(b.mirror());
         } else if (body instanceof MirrorTopicsRequest b) {
@@ -151,6 +156,8 @@ final class PrivateBodies {
             out.bool(b.withPartitions());
             out.nullableString(b.sourceClusterId());
             out.list(b.topicIds(), out::uuid);
+            out.tagged(b.checkSource(), field -> field.bool(true));
+            return out.bytes();
         } else if (body instanceof DescribeClusterMirrorsResponse b) {
             out.int16(b.errorCode());
             out.nullableString(b.errorMessage());
@@ -181,8 +188,17 @@ final class PrivateBodies {
         return configs;
     }
 
+    private static void configs(BodyWriter out, Map<String, String> configs) {
+        out.list(configs.entrySet(), entry -> {
+            out.string(entry.getKey());
+            out.nullableString(entry.getValue());
+            out.tags();
+        });
+    }
+
     private static MirrorListing listing(BodyReader in) {
-        return new MirrorListing(in.string(), in.int32(), in.nullableString(), in.nullableString());
+        return new MirrorListing(
+                in.string(), in.int32(), in.nullableString(), in.nullableString(), in.tagged(in::string, null));
     }
 
     private static void listing(BodyWriter out, MirrorListing mirror) {
@@ -190,7 +206,7 @@ final class PrivateBodies {
         out.int32(mirror.topics());
         out.nullableString(mirror.sourceClusterId());
         out.nullableString(mirror.sourceBootstrapServers());
-        out.tags();
+        out.tagged(mirror.sourceStatus() != null, field -> field.string(mirror.sourceStatus()));
     }
 
     private static MirrorDescription description(BodyReader in) {
@@ -210,7 +226,8 @@ final class PrivateBodies {
                 in.list(() -> in.struct(() -> new MirrorSync(
                         in.string(), in.string(), in.nullableString(), in.int64(), in.list(in::string)))),
                 in.int32(),
-                in.list(() -> in.struct(() -> new MirrorLoss(in.string(), in.int64()))));
+                in.list(() -> in.struct(() -> new MirrorLoss(in.string(), in.int64()))),
+                in.tagged(() -> check(in), null));
     }
 
     private static void description(BodyWriter out, MirrorDescription mirror) {
@@ -242,6 +259,25 @@ final class PrivateBodies {
             out.int64(loss.entries());
             out.tags();
         });
+        out.tagged(mirror.check() != null, field -> check(field, mirror.check()));
+    }
+
+    private static SourceCheck check(BodyReader in) {
+        return in.struct(() -> new SourceCheck(
+                in.list(() ->
+                        in.struct(() -> new PatternMatch(in.string(), in.string(), in.int32(), in.list(in::string)))),
+                in.list(in::string)));
+    }
+
+    private static void check(BodyWriter out, SourceCheck check) {
+        out.list(check.matches(), match -> {
+            out.string(match.key());
+            out.string(match.pattern());
+            out.int32(match.count());
+            out.list(match.examples(), out::string);
+            out.tags();
+        });
+        out.list(check.warnings(), out::string);
         out.tags();
     }
 

@@ -14,6 +14,7 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.ThreadPerTaskExecutor;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
 
@@ -68,5 +69,10 @@ public final class Transports {
     /** {@code epoll} or {@code nio}. */
     public static String name() {
         return EPOLL ? "epoll" : "nio";
+    }
+
+    /** Runs each task on a new daemon thread, for steps that may block: DNS, key files, logins. Callers bound the number of tasks. */
+    public static Executor blocking(String name) {
+        return new ThreadPerTaskExecutor(new DefaultThreadFactory(name, true));
     }
 }

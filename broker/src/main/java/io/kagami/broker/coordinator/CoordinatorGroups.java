@@ -1,5 +1,6 @@
 package io.kagami.broker.coordinator;
 
+import io.kagami.protocol.Printable;
 import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.core.group.OffsetMoves;

@@ -1,5 +1,6 @@
 package io.kagami.broker.coordinator;
 
+import io.kagami.protocol.Printable;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.group.ConsumerLimits;
 import io.kagami.broker.core.group.GroupLimits;

@@ -1,5 +1,6 @@
 package io.kagami.broker.coordinator;
 
+import io.kagami.protocol.Printable;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.txn.LostMarkers.End;

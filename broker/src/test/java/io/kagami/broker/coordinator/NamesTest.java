@@ -1,5 +1,6 @@
 package io.kagami.broker.coordinator;
 
+import io.kagami.protocol.Printable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -1,10 +1,12 @@
 package io.kagami.protocol.client;
 
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.Messages;
 import io.kagami.protocol.codec.ByteBufReadable;
 import io.kagami.protocol.codec.FrameCheck;
 import io.kagami.protocol.codec.MalformedFrame;
 import io.kagami.protocol.codec.Parts;
+import io.kagami.protocol.security.ChannelSecurity;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -17,6 +19,8 @@ import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
+import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -28,8 +32,15 @@ import org.apache.kafka.common.protocol.Errors;
 final class ClientHandler extends ChannelInboundHandlerAdapter {
     private static final long TICK_MS_MIN = 10;
     private static final long TICK_MS_MAX = 1_000;
+    /** The part of a SASL session after which the next request re-authenticates first. */
+    private static final double SESSION_USED = 0.85;
+    /** Kafka rejects re-authentications that are less than a second apart. */
+    private static final long SESSION_MS_MIN = 1_000;
+
+    private static final long SESSION_MS_MAX = TimeUnit.DAYS.toMillis(365);
 
     private final Node node;
+    private final ChannelSecurity security;
     private final Duration requestTimeout;
     private final Duration idle;
     private final ArrayDeque<InFlight> inFlight = new ArrayDeque<>();
@@ -39,9 +50,23 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
     private ScheduledFuture<?> tick;
     private String reason;
     private Throwable cause;
+    private boolean versionsReceived;
+    /** Whether the peer has responded to a request after the connection setup. */
+    private boolean served;
+
+    /** Requests that wait for the end of a re-authentication. */
+    private final ArrayDeque<Held> held = new ArrayDeque<>();
+    /** Null while the session does not expire. */
+    private SaslAuthenticator authenticator;
+
+    private long reauthenticateAtNanos;
+    private boolean reauthenticating;
+
+    private record Held(InFlight entry, Parts parts) {}
 
     /** @param idle closes itself after so long without a request; zero or less: never */
-    ClientHandler(Node node, Duration requestTimeout, Duration idle) {
+    ClientHandler(Node node, ChannelSecurity security, Duration requestTimeout, Duration idle) {
+        this.security = security;
         this.node = node;
         this.requestTimeout = requestTimeout;
         this.idle = idle;
@@ -61,6 +86,38 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
         long periodMs = Math.max(TICK_MS_MIN, Math.min(TICK_MS_MAX, requestTimeout.toMillis() / 10));
         tick = ctx.executor().scheduleAtFixedRate(this::checkTimeouts, periodMs, periodMs, TimeUnit.MILLISECONDS);
         ctx.fireChannelActive();
+    }
+
+    /** Sends a request of the connection setup. From any thread. */
+    CompletableFuture<Reply> sendHandshake(String clientId, ApiMessage request, short version) {
+        return send(NettyConnection.encode(channel, clientId, request, version, 0), request.apiKey(), version, 0);
+    }
+
+    /** Authenticates now, and again whenever a request finds the session near its end. A failure closes the connection. */
+    CompletableFuture<Void> authenticate(SaslAuthenticator sasl) {
+        return sasl.authenticate()
+                .thenAcceptAsync(
+                        lifetimeMs -> {
+                            authenticator = lifetimeMs > 0 ? sasl : null;
+                            long usableMs = Math.max(
+                                    SESSION_MS_MIN, Math.min(SESSION_MS_MAX, (long) (lifetimeMs * SESSION_USED)));
+                            reauthenticateAtNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(usableMs);
+                            reauthenticating = false;
+                            while (!held.isEmpty()) {
+                                Held next = held.remove();
+                                transmit(next.entry(), next.parts());
+                            }
+                        },
+                        channel.eventLoop())
+                .whenComplete((done, error) -> {
+                    if (error != null) {
+                        close(Causes.rootMessage(error), Causes.of(error));
+                    }
+                });
+    }
+
+    private static boolean isSasl(short apiKey) {
+        return apiKey == ApiMessageType.SASL_HANDSHAKE.apiKey() || apiKey == ApiMessageType.SASL_AUTHENTICATE.apiKey();
     }
 
     /** From any thread; takes over the parts. */
@@ -87,18 +144,31 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
             entry.future().completeExceptionally(failure());
             return;
         }
-        if (inFlight.size() >= NettyConnection.IN_FLIGHT_MAX) {
+        boolean sasl = isSasl(entry.apiKey());
+        if (!sasl && inFlight.size() + held.size() >= NettyConnection.IN_FLIGHT_MAX) {
             parts.release();
             entry.future()
                     .completeExceptionally(new IOException(
                             NettyConnection.IN_FLIGHT_MAX + " requests to " + node + " wait for an answer already"));
             return;
         }
+        if (sasl || authenticator == null || System.nanoTime() - reauthenticateAtNanos < 0) {
+            transmit(entry, parts);
+            return;
+        }
+        held.add(new Held(entry, parts));
+        if (!reauthenticating) {
+            reauthenticating = true;
+            authenticate(authenticator);
+        }
+    }
+
+    private void transmit(InFlight entry, Parts parts) {
         inFlight.add(entry);
         ChannelPromise promise = channel.newPromise();
         promise.addListener(sent -> {
             if (!sent.isSuccess()) {
-                close("sending failed: " + sent.cause().getMessage(), sent.cause());
+                close("sending failed: " + explain(sent.cause()), sent.cause());
             }
         });
         parts.writeTo(channel, promise);
@@ -123,6 +193,8 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
             return;
         }
         inFlight.remove();
+        served |= versionsReceived && !isSasl(entry.apiKey()) && !NettyConnection.isApiVersions(entry.apiKey());
+        versionsReceived = true;
         lastUseNanos = System.nanoTime();
         if (!entry.future().complete(reply)) {
             // the caller gave up
@@ -165,8 +237,13 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
         InFlight first = inFlight.peek();
         if (first != null && System.nanoTime() - first.deadlineNanos() >= 0) {
             close(
-                    "no answer to " + Messages.nameOf(first.apiKey()) + " within " + requestTimeout.toMillis() + " ms",
+                    "no answer to " + Messages.nameOf(first.apiKey()) + " within " + requestTimeout.toMillis()
+                            + " ms: timed out; " + ConnectionFaults.TIMEOUT_REMEDY,
                     null);
+        } else if (!held.isEmpty()) {
+            if (System.nanoTime() - held.peek().entry().deadlineNanos() >= 0) {
+                close("SASL re-authentication timed out after " + requestTimeout.toMillis() + " ms", null);
+            }
         } else if (first == null && idle.toMillis() > 0 && System.nanoTime() - lastUseNanos >= idle.toNanos()) {
             close("not used for " + idle.toMillis() + " ms", null);
         }
@@ -192,7 +269,20 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable error) {
-        close(error.getMessage() == null ? error.toString() : error.getMessage(), error);
+        close(explain(error), error);
+    }
+
+    private String explain(Throwable error) {
+        // With TLS 1.3, a rejected client certificate is reported after the client has finished its handshake.
+        if (!versionsReceived && Causes.find(error, SSLException.class).isPresent()) {
+            return ConnectionFaults.ofTls(node, error);
+        }
+        String message = error.getMessage() == null ? error.toString() : error.getMessage();
+        return versionsReceived && error instanceof MalformedFrame ? message : message + hint();
+    }
+
+    private String hint() {
+        return served || inFlight.isEmpty() ? "" : ConnectionFaults.earlyCloseHint(security, versionsReceived);
     }
 
     @Override
@@ -201,13 +291,18 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
             tick.cancel(false);
         }
         if (reason == null) {
-            reason = "closed by the peer";
+            reason = "closed by the peer" + hint();
         }
         ConnectionClosed failure = failure();
         AnswerLost lost = new AnswerLost(failure.getMessage(), cause);
         InFlight entry;
         while ((entry = inFlight.poll()) != null) {
             entry.future().completeExceptionally(lost);
+        }
+        while (!held.isEmpty()) {
+            Held next = held.remove();
+            next.parts().release();
+            next.entry().future().completeExceptionally(failure);
         }
         closed.complete(failure);
         ctx.fireChannelInactive();

@@ -1,5 +1,6 @@
 package io.kagami.protocol.client;
 
+import io.kagami.protocol.security.ClientSecurity;
 import java.time.Duration;
 import java.util.List;
 
@@ -9,11 +10,12 @@ import java.util.List;
  * @param bootstrapServers host:port, at least one
  * @param clientId as sent in every request header
  * @param requestTimeout from send to answer; then the connection is closed
- * @param connectTimeout from connect to the ApiVersions answer
+ * @param connectTimeout for the whole connection setup, including TLS and SASL
  * @param receiveBufferBytes socket option; -1 leaves it to the system
  * @param frameBytesMax largest answer accepted; a larger one closes the connection with the sizes
  * @param idle a connection on which nothing is asked for so long is closed; zero or less: never
  * @param advertised which of the addresses that the cluster tells are connected to
+ * @param security TLS and SASL
  */
 public record ClientOptions(
         List<String> bootstrapServers,
@@ -23,7 +25,30 @@ public record ClientOptions(
         int receiveBufferBytes,
         int frameBytesMax,
         Duration idle,
-        AdvertisedHosts advertised) {
+        AdvertisedHosts advertised,
+        ClientSecurity security) {
+    /** For plaintext connections. */
+    public ClientOptions(
+            List<String> bootstrapServers,
+            String clientId,
+            Duration requestTimeout,
+            Duration connectTimeout,
+            int receiveBufferBytes,
+            int frameBytesMax,
+            Duration idle,
+            AdvertisedHosts advertised) {
+        this(
+                bootstrapServers,
+                clientId,
+                requestTimeout,
+                connectTimeout,
+                receiveBufferBytes,
+                frameBytesMax,
+                idle,
+                advertised,
+                ClientSecurity.PLAINTEXT);
+    }
+
     /** Of a cluster that is trusted; its connections stay open. */
     public ClientOptions(
             List<String> bootstrapServers,
@@ -41,5 +66,18 @@ public record ClientOptions(
                 frameBytesMax,
                 Duration.ZERO,
                 AdvertisedHosts.ANY);
+    }
+
+    public ClientOptions withSecurity(ClientSecurity other) {
+        return new ClientOptions(
+                bootstrapServers,
+                clientId,
+                requestTimeout,
+                connectTimeout,
+                receiveBufferBytes,
+                frameBytesMax,
+                idle,
+                advertised,
+                other);
     }
 }

@@ -2,26 +2,31 @@ package io.kagami.protocol.client;
 
 import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.ApiVersionsAnswer;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.codec.FrameDecoder;
+import io.kagami.protocol.security.ChannelSecurity;
+import io.kagami.protocol.security.SecurityFault;
 import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import java.net.ConnectException;
+import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/** One attempt to get a {@link NettyConnection}: resolve, connect, agree on versions, all within the connect timeout. */
+/** One attempt to get a {@link NettyConnection}: DNS, TCP, TLS, ApiVersions and SASL, all within the connect timeout. */
 final class Connecting {
     /**
      * Served by every broker since 2.4 in one round trip; it carries the software name. Later versions add only what is of no use
@@ -42,7 +47,13 @@ final class Connecting {
     /** One being received, one being appended, one waiting for that. */
     private static final int FRAMES_REUSED = 3;
 
-    private volatile String step = "resolving the name";
+    private static final Executor BLOCKING = Transports.blocking("connect");
+
+    /** Read size with TLS, where frames cannot be received in place. */
+    private static final int TLS_READ_BYTES_MAX = 256 << 10;
+
+    private volatile String step = "loading the security configuration";
+    private volatile ChannelSecurity security;
 
     Connecting(ClientOptions options, Node node, EventLoopGroup group) {
         this.options = options;
@@ -60,22 +71,24 @@ final class Connecting {
             return result;
         }
         // resolving may block for seconds, so it does not happen on an event loop
-        CompletableFuture.supplyAsync(this::resolve)
+        CompletableFuture.supplyAsync(this::resolve, BLOCKING)
                 .whenComplete((addresses, error) -> {
                     if (error != null) {
-                        fail("cannot resolve " + node.host(), error);
+                        fail(ConnectionFaults.ofSocket(node, error), error);
                     } else {
                         tryAllowed(addresses);
                     }
                 })
                 .exceptionally(bug -> {
-                    fail("connecting failed", bug);
+                    fail("connecting failed: " + Causes.rootMessage(bug), bug);
                     return null;
                 });
         return result;
     }
 
     private InetAddress[] resolve() {
+        security = options.security().prepare();
+        step = "resolving the name";
         try {
             return InetAddress.getAllByName(node.host());
         } catch (UnknownHostException e) {
@@ -100,7 +113,7 @@ final class Connecting {
             return;
         }
         step = "connecting to " + addresses[at].getHostAddress() + " port " + node.port();
-        ClientHandler handler = new ClientHandler(node, options.requestTimeout(), options.idle());
+        ClientHandler handler = new ClientHandler(node, security, options.requestTimeout(), options.idle());
         Bootstrap bootstrap = new Bootstrap()
                 .group(group)
                 .channel(Transports.clientChannel())
@@ -112,7 +125,18 @@ final class Connecting {
                     @Override
                     protected void initChannel(Channel channel) {
                         FrameDecoder frames = FrameDecoder.reusing(options.frameBytesMax(), FRAMES_REUSED);
-                        channel.pipeline().addLast(frames.receiveInPlace(channel), handler);
+                        if (security.usesTls()) {
+                            channel.config()
+                                    .setRecvByteBufAllocator(
+                                            new AdaptiveRecvByteBufAllocator(512, 2048, TLS_READ_BYTES_MAX));
+                            channel.pipeline()
+                                    .addLast(
+                                            security.newTlsHandler(channel.alloc(), node.host(), node.port()),
+                                            frames,
+                                            handler);
+                        } else {
+                            channel.pipeline().addLast(frames.receiveInPlace(channel), handler);
+                        }
                     }
                 });
         if (options.receiveBufferBytes() > 0) {
@@ -124,7 +148,7 @@ final class Connecting {
             } else if (at + 1 < addresses.length) {
                 tryAddress(addresses, at + 1);
             } else {
-                fail("cannot connect", done.cause());
+                fail(ConnectionFaults.ofSocket(node, done.cause()), done.cause());
             }
         });
     }
@@ -135,29 +159,36 @@ final class Connecting {
             handler.close("connected too late", null);
             return;
         }
-        step = "waiting for the ApiVersions answer";
-        askVersions(handler, channel, FIRST_VERSION);
+        if (!security.usesTls()) {
+            askVersions(handler, channel, FIRST_VERSION);
+            return;
+        }
+        step = "waiting for the TLS handshake, which needs a listener with this security.protocol";
+        channel.pipeline().get(SslHandler.class).handshakeFuture().addListener(handshake -> {
+            if (handshake.isSuccess()) {
+                askVersions(handler, channel, FIRST_VERSION);
+            } else {
+                fail(ConnectionFaults.ofTls(node, handshake.cause()), handshake.cause());
+            }
+        });
     }
 
     private void askVersions(ClientHandler handler, Channel channel, short version) {
+        step = "waiting for the ApiVersions answer";
         ApiVersionsRequestData request = new ApiVersionsRequestData();
         if (version >= FIRST_VERSION) {
             request.setClientSoftwareName(ApiVersionsAnswer.KAGAMI).setClientSoftwareVersion(SOFTWARE_VERSION);
         }
-        handler.send(
-                        NettyConnection.encode(channel, options.clientId(), request, version, 0),
-                        ApiTable.API_VERSIONS,
-                        version,
-                        0)
-                .whenComplete((reply, error) -> {
-                    if (error != null) {
-                        result.completeExceptionally(error);
-                        return;
-                    }
-                    try (reply) {
-                        answered(handler, channel, version, (ApiVersionsResponseData) reply.body());
-                    }
-                });
+        handler.sendHandshake(options.clientId(), request, version).whenComplete((reply, error) -> {
+            if (error != null) {
+                // No request of the caller was sent, so this is not an AnswerLost.
+                result.completeExceptionally(new ConnectionClosed(error.getMessage(), error.getCause()));
+                return;
+            }
+            try (reply) {
+                answered(handler, channel, version, (ApiVersionsResponseData) reply.body());
+            }
+        });
     }
 
     private void answered(ClientHandler handler, Channel channel, short version, ApiVersionsResponseData answer) {
@@ -170,39 +201,40 @@ final class Connecting {
             handler.close("ApiVersions was answered with " + error + ": " + error.message(), null);
             handler.closed().thenAccept(result::completeExceptionally);
         } else {
-            NettyConnection connection = new NettyConnection(node, options, channel, handler, ApiRanges.of(answer));
-            if (!result.complete(connection)) {
-                connection.close();
-            }
+            authenticate(handler, channel, ApiRanges.of(answer));
         }
+    }
+
+    private void authenticate(ClientHandler handler, Channel channel, ApiRanges ranges) {
+        step = "authenticating with SASL, which includes any token server or KDC";
+        CompletableFuture<Void> authenticated = security.usesSasl()
+                ? handler.authenticate(new SaslAuthenticator(node, security, handler, ranges, options.clientId()))
+                : CompletableFuture.completedFuture(null);
+        authenticated.whenComplete((done, error) -> {
+            if (error != null) {
+                Throwable cause = Causes.of(error);
+                fail(
+                        (cause instanceof SecurityFault ? "" : "SASL authentication did not complete: ")
+                                + cause.getMessage(),
+                        cause);
+            } else if (!result.complete(new NettyConnection(node, options, channel, handler, ranges))) {
+                handler.close("connected too late", null);
+            }
+        });
     }
 
     private void timedOut(long timeoutMs) {
+        fail(
+                "timed out, no connection within " + timeoutMs + " ms (" + step + "); "
+                        + ConnectionFaults.TIMEOUT_REMEDY,
+                null);
+    }
+
+    private void fail(String why, Throwable error) {
         ClientHandler handler = current;
-        String why = "no connection within " + timeoutMs + " ms (" + step + ")";
-        if (result.completeExceptionally(closed(why, null)) && handler != null) {
+        if (result.completeExceptionally(closed(why, Causes.of(error))) && handler != null) {
             handler.close(why, null);
         }
-    }
-
-    private void fail(String what, Throwable error) {
-        Throwable root = error;
-        while (root.getCause() != null) {
-            root = root.getCause();
-        }
-        String message = reason(root);
-        result.completeExceptionally(closed(what + ": " + message, root));
-    }
-
-    private static String reason(Throwable root) {
-        if (root instanceof UnknownHostException) {
-            return "the name is not known";
-        }
-        if (root instanceof ConnectException
-                && String.valueOf(root.getMessage()).contains("refused")) {
-            return "connection refused";
-        }
-        return root.getMessage() == null ? root.toString() : root.getMessage();
     }
 
     private ConnectionClosed closed(String why, Throwable cause) {

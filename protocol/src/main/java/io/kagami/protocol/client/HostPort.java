@@ -1,7 +1,13 @@
 package io.kagami.protocol.client;
 
-/** Parses {@code host:port} and {@code [v6 address]:port}. */
-final class HostPort {
+import io.kagami.protocol.Printable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The parser of bootstrap addresses: {@code host:port} or {@code [v6 address]:port}. As in Kafka, a scheme before it is ignored. */
+public final class HostPort {
+    private static final Pattern ADDRESS =
+            Pattern.compile("(?:[\\w.%-]+://)?(?:([\\w.%-]{1,255})|\\[([\\w.%:-]{1,255})]):\\+?0*(\\d{1,5})");
     private static final int PORT_MAX = 65_535;
 
     private HostPort() {}
@@ -11,30 +17,23 @@ final class HostPort {
         return host != null && !host.isBlank() && port > 0 && port <= PORT_MAX;
     }
 
-    static Node parse(String server, int id) {
+    /** @throws IllegalArgumentException that says how to write the address */
+    public static Node parse(String server, int id) {
         String text = server.strip();
-        int colon = text.lastIndexOf(':');
-        if (colon <= 0 || colon == text.length() - 1) {
-            throw bad(server);
-        }
-        String host = text.substring(0, colon);
-        if (host.startsWith("[") && host.endsWith("]")) {
-            host = host.substring(1, host.length() - 1);
-        } else if (host.indexOf(':') >= 0) {
-            throw bad(server);
-        }
-        try {
-            int port = Integer.parseInt(text.substring(colon + 1));
+        Matcher address = ADDRESS.matcher(text);
+        if (address.matches()) {
+            String host = address.group(1) != null ? address.group(1) : address.group(2);
+            int port = Integer.parseInt(address.group(3));
             if (usable(host, port)) {
                 return new Node(id, host, port);
             }
-        } catch (NumberFormatException e) {
-            throw new IllegalArgumentException(bad(server).getMessage(), e);
         }
-        throw bad(server);
-    }
-
-    private static IllegalArgumentException bad(String server) {
-        return new IllegalArgumentException("bootstrap server '" + server + "' is not host:port");
+        if (text.contains("@")) {
+            throw new IllegalArgumentException(
+                    "a bootstrap server is not host:port; credentials belong in sasl.jaas.config");
+        }
+        boolean several = text.chars().anyMatch(c -> c == ';' || Character.isWhitespace(c));
+        throw new IllegalArgumentException("bootstrap server '" + Printable.of(server) + "' is not host:port"
+                + (several ? "; for several servers, separate with commas" : ""));
     }
 }

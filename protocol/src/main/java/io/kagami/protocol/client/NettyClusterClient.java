@@ -24,6 +24,7 @@ import org.apache.kafka.common.protocol.Errors;
 public final class NettyClusterClient implements ClusterClient {
     private static final short FIND_COORDINATOR = 10;
     private static final short COORDINATOR_BATCHED_FROM = 4;
+    private static final int FAILURE_TEXT_MAX = 800;
 
     private final ClientOptions options;
     private final EventLoopGroup group;
@@ -193,8 +194,12 @@ public final class NettyClusterClient implements ClusterClient {
         });
     }
 
+    /** The text is bounded: the brokers of a large cluster usually fail for the same reason. */
     private static void note(StringBuilder failures, Throwable error) {
-        failures.append(failures.isEmpty() ? "" : "; ").append(Causes.of(error).getMessage());
+        String message = Causes.of(error).getMessage();
+        if (failures.length() < FAILURE_TEXT_MAX) {
+            failures.append(failures.isEmpty() ? "" : "; ").append(message);
+        }
     }
 
     /** Open connections first, then those that may be tried at once, in random order within each; each address once. */
@@ -268,5 +273,6 @@ public final class NettyClusterClient implements ClusterClient {
         bootstrap.forEach(BrokerLine::close);
         brokers.values().forEach(BrokerLine::close);
         handedOut.forEach(NettyConnection::close);
+        options.security().logOut();
     }
 }

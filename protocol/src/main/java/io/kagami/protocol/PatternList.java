@@ -1,0 +1,49 @@
+package io.kagami.protocol;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Splits comma-separated lists of names and regular expressions. */
+public final class PatternList {
+    private PatternList() {}
+
+    /** Splits at commas, except escaped ones and those inside a repeat such as {1,3} or a character class. Entries are stripped and may be empty. */
+    public static List<String> split(String text) {
+        List<String> entries = new ArrayList<>();
+        int start = 0;
+        int classDepth = 0;
+        int lastClassEnd = text.lastIndexOf(']');
+        for (int at = 0; at < text.length(); at++) {
+            char c = text.charAt(at);
+            if (c == '\\') {
+                at++;
+            } else if (c == '[' && at < lastClassEnd && (classDepth == 0 || text.startsWith("[:", at))) {
+                classDepth++;
+            } else if (c == ']' && classDepth > 0) {
+                classDepth--;
+            } else if (c == ',' && classDepth == 0 && !insideRepeat(text, at)) {
+                entries.add(text.substring(start, at).strip());
+                start = at + 1;
+            }
+        }
+        entries.add(text.substring(start).strip());
+        return entries;
+    }
+
+    /** The entries of several lists, in order. */
+    public static List<String> split(List<String> lists) {
+        return lists.stream().flatMap(list -> split(list).stream()).toList();
+    }
+
+    private static boolean insideRepeat(String text, int comma) {
+        int before = comma - 1;
+        while (before >= 0 && Character.isDigit(text.charAt(before))) {
+            before--;
+        }
+        int after = comma + 1;
+        while (after < text.length() && Character.isDigit(text.charAt(after))) {
+            after++;
+        }
+        return text.startsWith("{", before) && text.startsWith("}", after);
+    }
+}

@@ -1,0 +1,39 @@
+package io.kagami.protocol.security;
+
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
+
+/** What one connection needs to secure its channel. No method blocks. */
+public final class ChannelSecurity {
+    static final ChannelSecurity PLAINTEXT = new ChannelSecurity(null, null, null);
+
+    private final SecuritySettings settings;
+    private final SslContext tls;
+    private final SaslLogin login;
+
+    ChannelSecurity(SecuritySettings settings, SslContext tls, SaslLogin login) {
+        this.settings = settings;
+        this.tls = tls;
+        this.login = login;
+    }
+
+    public boolean usesTls() {
+        return tls != null;
+    }
+
+    public boolean usesSasl() {
+        return login != null;
+    }
+
+    /** The host is sent by SNI and checked against the certificate. The caller limits the time of the handshake. */
+    public SslHandler newTlsHandler(ByteBufAllocator allocator, String host, int port) {
+        SslHandler handler = tls.newHandler(allocator, host, port);
+        handler.setHandshakeTimeoutMillis(0);
+        return handler;
+    }
+
+    public SaslExchange newSaslExchange(String host) {
+        return new SaslExchange(settings, login, host);
+    }
+}

@@ -1,0 +1,104 @@
+package io.kagami.protocol.security;
+
+import io.kagami.protocol.Transports;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+
+/** The security protocol and credentials of one client. Thread-safe. */
+public final class ClientSecurity {
+    public static final ClientSecurity PLAINTEXT = new ClientSecurity(null, null);
+
+    static final Executor BLOCKING = Transports.blocking("sasl");
+
+    /** {@code tls} and {@code login} are null if the protocol does not use them. */
+    private record Loaded(SecuritySettings settings, TlsContext tls, SaslLogin login) {}
+
+    private final Supplier<Map<String, String>> configs;
+    private final SecurityPolicy policy;
+    private volatile Loaded loaded;
+
+    private ClientSecurity(Supplier<Map<String, String>> configs, SecurityPolicy policy) {
+        this.configs = configs;
+        this.policy = policy;
+    }
+
+    /**
+     * Validates the security keys and loads the stores; other keys are ignored. It may read files, but contacts nobody.
+     *
+     * @throws SecurityFault if the configuration cannot be used
+     */
+    public static ClientSecurity of(Map<String, String> configs, SecurityPolicy policy) {
+        Map<String, String> selected = SecurityKeys.select(configs);
+        if (selected.isEmpty()) {
+            return PLAINTEXT;
+        }
+        ClientSecurity security = deferred(() -> selected, policy);
+        security.prepare();
+        return security;
+    }
+
+    /** Loads the configuration for the first connection. If that throws a {@link SecurityFault}, the connection fails and the next one tries again. */
+    public static ClientSecurity deferred(Supplier<Map<String, String>> configs, SecurityPolicy policy) {
+        return new ClientSecurity(configs, policy);
+    }
+
+    /** @throws SecurityFault if {@code security.protocol} is not a protocol */
+    public static SecurityProtocol protocol(Map<String, String> configs) {
+        String name = Objects.requireNonNullElse(configs.get(SecurityKeys.PROTOCOL), "PLAINTEXT")
+                .strip();
+        return Stream.of(SecurityProtocol.values())
+                .filter(protocol -> protocol.name().equalsIgnoreCase(name))
+                .findAny()
+                .orElseThrow(() -> new SecurityFault(
+                        "security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, not \"" + name + "\""));
+    }
+
+    public static boolean isEncrypted(SecurityProtocol protocol) {
+        return protocol == SecurityProtocol.SSL || protocol == SecurityProtocol.SASL_SSL;
+    }
+
+    /** Returns what a new connection needs. It may read files, so it must not run on an event loop. */
+    public ChannelSecurity prepare() {
+        if (configs == null) {
+            return ChannelSecurity.PLAINTEXT;
+        }
+        Loaded now = load();
+        return new ChannelSecurity(
+                now.settings(), now.tls() == null ? null : now.tls().current(), now.login());
+    }
+
+    private synchronized Loaded load() {
+        if (loaded == null) {
+            SecuritySettings settings = new SecuritySettings(configs.get(), policy);
+            loaded = new Loaded(
+                    settings,
+                    settings.tls() ? new TlsContext(settings) : null,
+                    settings.sasl() ? new SaslLogin(settings, InstantSource.system()) : null);
+        }
+        return loaded;
+    }
+
+    /** A warning about security keys that are set without effect. */
+    public Optional<String> warning() {
+        List<String> unused = configs == null ? List.of() : load().settings().unused();
+        return unused.isEmpty()
+                ? Optional.empty()
+                : Optional.of("these keys have no effect with security.protocol="
+                        + loaded.settings().protocol() + ": " + String.join(", ", unused));
+    }
+
+    /** Ends the login in the background. A later connection would log in again. */
+    public void logOut() {
+        Loaded now = loaded;
+        if (now != null && now.login() != null) {
+            BLOCKING.execute(now.login()::logOut);
+        }
+    }
+}

@@ -1,0 +1,165 @@
+package io.kagami.protocol.security;
+
+import java.io.File;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The files, URLs and classes that a security configuration may use. A mirror's configuration arrives over the network, so it gets only what the
+ * broker's operator has listed. A user's own file is not restricted. Thread-safe.
+ */
+public final class SecurityPolicy {
+    /**
+     * What the operator allows.
+     *
+     * @param paths files, and directories with everything below them
+     * @param keyFile the broker's own key file, which is never allowed
+     * @param jaasOptions option names of plug-in login modules
+     */
+    public record AllowList(
+            List<Path> paths, Path keyFile, List<String> urls, List<String> classes, List<String> jaasOptions) {}
+
+    private static final String KAFKA = "org.apache.kafka.common.security.";
+    private static final Set<String> BUILT_IN = Stream.of(
+                    "plain.PlainLoginModule",
+                    "scram.ScramLoginModule",
+                    "oauthbearer.OAuthBearerLoginModule",
+                    "oauthbearer.OAuthBearerLoginCallbackHandler",
+                    "oauthbearer.DefaultJwtRetriever",
+                    "oauthbearer.ClientCredentialsJwtRetriever",
+                    "oauthbearer.JwtBearerJwtRetriever",
+                    "oauthbearer.FileJwtRetriever",
+                    "oauthbearer.DefaultJwtValidator",
+                    "oauthbearer.ClientJwtValidator",
+                    "ssl.DefaultSslEngineFactory")
+            .map(name -> KAFKA + name)
+            .collect(Collectors.toUnmodifiableSet());
+
+    /** Null allows everything. */
+    private final AllowList allowed;
+
+    private final List<Path> pluginPath;
+    private ClassLoader plugins;
+
+    private SecurityPolicy(AllowList allowed, List<Path> pluginPath) {
+        this.allowed = allowed;
+        this.pluginPath = List.copyOf(pluginPath);
+    }
+
+    /** For the user's own configuration. Plug-ins come from the environment variable {@code KAGAMI_PLUGIN_PATH}. */
+    public static SecurityPolicy local() {
+        String path = System.getenv().getOrDefault("KAGAMI_PLUGIN_PATH", "");
+        return new SecurityPolicy(
+                null,
+                Stream.of(path.split(File.pathSeparator))
+                        .filter(entry -> !entry.isEmpty())
+                        .map(Path::of)
+                        .toList());
+    }
+
+    /** @param pluginPath jars, and directories of jars */
+    public static SecurityPolicy restricted(AllowList allowed, List<Path> pluginPath) {
+        return new SecurityPolicy(Objects.requireNonNull(allowed), pluginPath);
+    }
+
+    boolean isRestricted() {
+        return allowed != null;
+    }
+
+    /** Returns the real path of a readable, allowed file. The error for a path that is not allowed does not reveal whether it exists. */
+    Path file(String key, String location) {
+        try {
+            Path path = Path.of(location).toAbsolutePath();
+            if (isRestricted() && !allows(path)) {
+                throw new SecurityFault(
+                        key + " names the broker file " + location
+                                + ", which a mirror may not read; put it in a directory that the broker setting mirror.allowed.paths lists");
+            }
+            if (!Files.isRegularFile(path) || !Files.isReadable(path)) {
+                throw new SecurityFault(
+                        key + ": " + path + " is not a readable file; check the path and its permissions");
+            }
+            return path.toRealPath();
+        } catch (IOException | InvalidPathException e) {
+            throw new SecurityFault(key + " is not a usable path: " + e.getMessage());
+        }
+    }
+
+    private boolean allows(Path path) throws IOException {
+        for (Path entry : allowed.paths()) {
+            Path root = entry.toAbsolutePath().normalize();
+            if (path.equals(path.normalize())
+                    && path.startsWith(root)
+                    && (!Files.exists(path) || (path.toRealPath().startsWith(root.toRealPath()) && !isKeyFile(path)))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean isKeyFile(Path path) throws IOException {
+        return Files.exists(allowed.keyFile()) && Files.isSameFile(path, allowed.keyFile());
+    }
+
+    void checkUrl(String key, String url) {
+        if (isRestricted() && !allowed.urls().contains(url)) {
+            throw new SecurityFault(
+                    key + " is not allowed; add this exact URL to the broker setting mirror.sasl.allowed.urls");
+        }
+    }
+
+    boolean allowsJaasOption(String option) {
+        return !isRestricted() || allowed.jaasOptions().contains(option);
+    }
+
+    /** Loads an allowed class without initializing it. */
+    Class<?> load(String key, String name) {
+        if (isRestricted() && !BUILT_IN.contains(name) && !allowed.classes().contains(name)) {
+            throw new SecurityFault(key + " names the class " + name
+                    + ", which is not allowed; add it to the broker setting mirror.sasl.allowed.classes");
+        }
+        try {
+            return Class.forName(
+                    name, false, BUILT_IN.contains(name) ? SecurityPolicy.class.getClassLoader() : plugins());
+        } catch (ClassNotFoundException | LinkageError e) {
+            throw new SecurityFault(key + " names the class " + name + ", which cannot be loaded (" + e
+                    + "); add its jars to " + pluginSetting());
+        }
+    }
+
+    private String pluginSetting() {
+        return isRestricted() ? "the broker setting mirror.sasl.plugin.path" : "KAGAMI_PLUGIN_PATH";
+    }
+
+    /** One class loader for all plug-ins. It shares Kagami's Kafka classes. */
+    synchronized ClassLoader plugins() {
+        if (plugins == null) {
+            List<URL> jars = new ArrayList<>();
+            for (Path entry : pluginPath) {
+                try (Stream<Path> files = Files.isDirectory(entry) ? Files.list(entry) : Stream.of(entry)) {
+                    for (Path jar : files.filter(file -> file.toString().endsWith(".jar"))
+                            .sorted()
+                            .toList()) {
+                        jars.add(jar.toUri().toURL());
+                    }
+                } catch (IOException e) {
+                    throw new SecurityFault(
+                            "cannot list the plug-ins in " + entry + " (" + e + "); check " + pluginSetting());
+                }
+            }
+            plugins =
+                    new URLClassLoader("sasl-plugins", jars.toArray(URL[]::new), SecurityPolicy.class.getClassLoader());
+        }
+        return plugins;
+    }
+}

@@ -1,0 +1,110 @@
+package io.kagami.protocol.security;
+
+import io.kagami.protocol.Causes;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.util.ReferenceCountUtil;
+import java.security.Provider;
+import java.security.Security;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import org.apache.kafka.common.config.SslConfigs;
+import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
+
+/** The TLS context of one client, rebuilt when a store file changes. It uses BoringSSL where that loads; {@code -Dkagami.tls=jdk} forces the JDK. */
+final class TlsContext {
+    private static final List<String> PROTOCOLS = List.of("TLSv1.2", "TLSv1.3");
+
+    private final SecuritySettings settings;
+    private final KeyMaterial material;
+    private SslContext context;
+    private String version;
+
+    TlsContext(SecuritySettings settings) {
+        this.settings = settings;
+        this.material = new KeyMaterial(settings);
+        Object factory = settings.values().get(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG);
+        if (factory != null && factory != DefaultSslEngineFactory.class) {
+            throw new SecurityFault(
+                    "ssl.engine.factory.class is not supported; configure a key store and a trust store instead");
+        }
+    }
+
+    /** May read files. */
+    synchronized SslContext current() {
+        String now = material.version();
+        if (!now.equals(version)) {
+            context = build();
+            version = now;
+        }
+        return context;
+    }
+
+    private SslContext build() {
+        List<String> ciphers = settings.list(SslConfigs.SSL_CIPHER_SUITES_CONFIG);
+        Provider provider = provider();
+        // BoringSSL ignores a list of TLS 1.3 cipher suites.
+        boolean jdk = provider != null
+                || !ciphers.isEmpty()
+                || "jdk".equals(System.getProperty("kagami.tls"))
+                || !OpenSsl.isAvailable();
+        SslContextBuilder builder = SslContextBuilder.forClient()
+                .sslProvider(jdk ? SslProvider.JDK : SslProvider.OPENSSL)
+                .sslContextProvider(provider)
+                .protocols(protocols())
+                .ciphers(ciphers.isEmpty() ? null : ciphers)
+                .endpointIdentificationAlgorithm(verifiesHostName() ? "HTTPS" : null);
+        material.addTrust(builder);
+        material.addKey(builder);
+        try {
+            SslContext built = builder.build();
+            // Cipher suite names are only checked when an engine is created.
+            ReferenceCountUtil.release(built.newEngine(ByteBufAllocator.DEFAULT));
+            return built;
+        } catch (SSLException | IllegalArgumentException e) {
+            throw new SecurityFault("TLS cannot be set up: " + settings.redact(Causes.rootMessage(e))
+                    + "; check ssl.cipher.suites, ssl.provider and the stores");
+        }
+    }
+
+    private Provider provider() {
+        String name = settings.text(SslConfigs.SSL_PROVIDER_CONFIG);
+        Provider provider = name == null ? null : Security.getProvider(name);
+        if (name != null && provider == null) {
+            throw new SecurityFault(
+                    "ssl.provider " + name + " is not installed in this JVM; remove the key to use the default");
+        }
+        return provider;
+    }
+
+    private boolean verifiesHostName() {
+        String algorithm = settings.text(SslConfigs.SSL_ENDPOINT_IDENTIFICATION_ALGORITHM_CONFIG);
+        if (!algorithm.isEmpty() && !algorithm.equalsIgnoreCase("https")) {
+            throw new SecurityFault(
+                    "ssl.endpoint.identification.algorithm must be https, or empty to skip the host name check, not "
+                            + algorithm);
+        }
+        return !algorithm.isEmpty();
+    }
+
+    private List<String> protocols() {
+        String highest = settings.text(SslConfigs.SSL_PROTOCOL_CONFIG);
+        if (Stream.of("TLSv1.3", "TLSv1.2", "TLS", "SSL").noneMatch(highest::equalsIgnoreCase)) {
+            throw new SecurityFault("ssl.protocol must be TLSv1.3, TLSv1.2 or TLS, not " + highest);
+        }
+        List<String> enabled = settings.list(SslConfigs.SSL_ENABLED_PROTOCOLS_CONFIG);
+        List<String> usable = PROTOCOLS.stream()
+                .filter(protocol -> enabled.isEmpty() || enabled.contains(protocol))
+                .filter(protocol -> !highest.equalsIgnoreCase("TLSv1.2") || protocol.equals("TLSv1.2"))
+                .toList();
+        if (usable.isEmpty()) {
+            throw new SecurityFault(
+                    "ssl.enabled.protocols and ssl.protocol must allow TLSv1.2 or TLSv1.3; older versions are not supported");
+        }
+        return usable;
+    }
+}
