@@ -51,8 +51,10 @@ import io.kagami.log.LogDirectory;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
 import io.kagami.log.clean.Compactor;
+import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.AdvertisedHosts;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -311,6 +313,8 @@ public final class Broker implements AutoCloseable {
                 ApiKeys.DESCRIBE_QUORUM.id,
                 new QuorumHandler(cluster, this::advertised, clock)));
         families.add(groups.handlers());
+        MirrorCredentials credentials = config.mirrorSecurity().credentials();
+        ConfigAdmission admission = new ConfigAdmission(credentials);
         BrokerMirrors mirrors = begun(
                 "mirrors",
                 BrokerMirrors.start(
@@ -321,13 +325,14 @@ public final class Broker implements AutoCloseable {
                         new BrokerMirrors.StoreOptions(
                                 config.mirroring().statePartitions(),
                                 config.mirroring().stateReplicas()),
+                        credentials,
                         clock,
                         registry,
                         Broker::problem,
                         this::topicDefault));
         partitions.phases(mirrors::phase);
         groups.openTransactions();
-        families.add(mirrors.handlers());
+        families.add(mirrors.handlers(admission));
         families.add(MetadataApis.handlers(
                 cluster,
                 new MetadataOptions(
@@ -348,7 +353,8 @@ public final class Broker implements AutoCloseable {
                         .get(topic, partition)
                         .map(Partition::readable)
                         .orElse(true),
-                mirroredTopics(mirrors)));
+                mirroredTopics(mirrors),
+                admission));
         // stopped first: what waits is answered while everything behind it still works
         begun("waiting fetches", fetch::stop);
         begun("listeners", server::stopAccepting);

@@ -1,5 +1,7 @@
 package io.kagami.broker;
 
+import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.protocol.security.SecurityPolicy;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -39,5 +41,11 @@ public record MirrorSecurityConfig(
     private static String text(BrokerConfig config, ConfigKey key) {
         String value = config.shown().get(key.key()).inFile();
         return value == null ? key.fallback() : value;
+    }
+
+    MirrorCredentials credentials() {
+        return new MirrorCredentials(
+                new SecurityPolicy.AllowList(allowedPaths, keyFile, allowedUrls, allowedClasses, allowedJaasOptions),
+                pluginPath);
     }
 }

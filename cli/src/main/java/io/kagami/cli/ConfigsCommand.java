@@ -4,8 +4,14 @@ import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorResource;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.config.PropertiesFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -39,7 +45,8 @@ import picocli.CommandLine.Spec;
         name = "configs",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "Show or change settings of a topic, a broker or a mirror. Changes hold at once.")
+        description =
+                "Show or change settings of a topic, a broker or a mirror. Changes take effect without a restart.")
 final class ConfigsCommand implements Callable<Integer> {
     private static final byte SET = 0;
     private static final byte DELETE = 1;
@@ -77,11 +84,7 @@ final class ConfigsCommand implements Callable<Integer> {
         boolean alter;
     }
 
-    @Option(
-            names = "--entity-type",
-            required = true,
-            paramLabel = "TYPE",
-            description = "Of what: ${COMPLETION-CANDIDATES}.")
+    @Option(names = "--entity-type", paramLabel = "TYPE", description = "Of what: ${COMPLETION-CANDIDATES}.")
     private Entity entity;
 
     @Option(
@@ -89,6 +92,9 @@ final class ConfigsCommand implements Callable<Integer> {
             paramLabel = "NAME",
             description = "Name of the topic or mirror, id of the broker.")
     private String name;
+
+    @Option(names = "--topic", paramLabel = "NAME", description = "Short for --entity-type topics --entity-name NAME.")
+    private String topic;
 
     @Option(names = "--entity-default", description = "With brokers: what holds for all of them.")
     private boolean ofAll;
@@ -104,6 +110,9 @@ final class ConfigsCommand implements Callable<Integer> {
             paramLabel = "FILE",
             description = "With --alter: a properties file of values to set.")
     private Path addFile;
+
+    @Option(names = "--broker-paths", description = "With --alter of a mirror: " + StoreUpload.OPTION_HELP)
+    private boolean brokerPaths;
 
     @Option(
             names = "--delete-config",
@@ -134,6 +143,15 @@ final class ConfigsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        if (topic != null) {
+            require(entity == null && name == null, "--topic replaces --entity-type and --entity-name");
+            entity = Entity.TOPICS;
+            name = topic;
+        }
+        require(entity != null, "--entity-type is missing: topics, brokers or cluster-mirrors");
+        require(
+                !brokerPaths || (action.alter && entity == Entity.MIRRORS),
+                "--broker-paths goes with --alter of a mirror");
         require(name != null || ofAll, "--entity-name is missing: which " + entity.one + "?");
         require(name == null || !ofAll, "--entity-name and --entity-default exclude each other");
         require(!ofAll || entity == Entity.BROKERS, "--entity-default goes with --entity-type brokers");
@@ -141,8 +159,11 @@ final class ConfigsCommand implements Callable<Integer> {
         require(!action.alter || changes, "--alter needs --add-config, --add-config-file or --delete-config");
         require(action.alter || !changes, "--add-config, --add-config-file and --delete-config go with --alter");
         require(action.describe || !all, "--all goes with --describe");
-        Map<String, String> wanted = new TreeMap<>(ConnectionOptions.read(addFile));
+        Map<String, String> wanted = ClientConfig.properties(addFile, screen.err());
         wanted.putAll(pairs(add == null ? "" : add));
+        if (entity == Entity.MIRRORS && !brokerPaths) {
+            wanted = StoreUpload.inline(wanted);
+        }
         try (Wire wire = connection.connect(clusters)) {
             return action.describe ? describe(wire) : alter(wire, wanted);
         }
@@ -154,30 +175,12 @@ final class ConfigsCommand implements Callable<Integer> {
         }
     }
 
-    /** Commas inside of brackets belong to the value. */
     private Map<String, String> pairs(String text) {
-        Map<String, String> pairs = new LinkedHashMap<>();
-        StringBuilder word = new StringBuilder();
-        boolean inside = false;
-        for (char c : (text + ",").toCharArray()) {
-            if (c != ',' || inside) {
-                inside = c == '[' || (inside && c != ']');
-                word.append(c);
-                continue;
-            }
-            String pair = word.toString().strip();
-            word.setLength(0);
-            if (!pair.isEmpty()) {
-                int equals = pair.indexOf('=');
-                require(equals > 0, "--add-config: \"" + pair + "\" is not KEY=VALUE");
-                String value = pair.substring(equals + 1).strip();
-                boolean bracketed = value.startsWith("[") && value.endsWith("]");
-                pairs.put(
-                        pair.substring(0, equals).strip(), bracketed ? value.substring(1, value.length() - 1) : value);
-            }
+        try {
+            return PropertiesFile.resolve(ConfigPairs.parse(text));
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), "--add-config: " + e.getMessage(), e);
         }
-        require(!inside, "--add-config: a bracket is not closed");
-        return pairs;
     }
 
     private String resource() {
@@ -258,6 +261,42 @@ final class ConfigsCommand implements Callable<Integer> {
     }
 
     private int alter(Wire wire, Map<String, String> wanted) {
+        boolean tooLong = wanted.values().stream()
+                .anyMatch(value -> value.getBytes(StandardCharsets.UTF_8).length > Short.MAX_VALUE);
+        String message = entity == Entity.MIRRORS && tooLong ? alterMirror(wire, wanted) : alterConfigs(wire, wanted);
+        List<String> notes = message == null ? List.of() : message.lines().toList();
+        if (!json) {
+            screen.out().println("Completed updating config for " + named() + ".");
+            notes.forEach(note -> screen.out().println("  " + Printable.text(note)));
+        }
+        Map<String, Object> result = new LinkedHashMap<>();
+        result.put("entityType", entity.plural);
+        result.put("entityName", name);
+        result.put("ok", true);
+        result.put("warnings", notes);
+        if (entity == Entity.MIRRORS) {
+            SourceReport report = SourceReport.of(wire, name);
+            report.addTo(result, notes);
+            report.print(screen, json);
+        }
+        if (json) {
+            screen.out().println(Json.write(result));
+        }
+        return Shell.DONE;
+    }
+
+    /** For values that Kafka's request cannot carry, such as a large trust store. Returns the broker's note, or null. */
+    private String alterMirror(Wire wire, Map<String, String> wanted) {
+        Map<String, String> changes = new TreeMap<>(wanted);
+        delete.forEach(key -> changes.put(key, null));
+        MirrorResponse response = wire.mirrors(
+                PrivateApi.ALTER_CLUSTER_MIRROR, new AlterClusterMirrorRequest(name, changes), MirrorResponse.class);
+        wire.check(response.errorCode(), response.errorMessage(), "Cannot change " + named());
+        return response.errorMessage();
+    }
+
+    /** Returns the broker's note, or null. */
+    private String alterConfigs(Wire wire, Map<String, String> wanted) {
         AlterConfigsResource resource =
                 new AlterConfigsResource().setResourceType(entity.type).setResourceName(resource());
         wanted.forEach((key, value) -> resource.configs()
@@ -274,10 +313,6 @@ final class ConfigsCommand implements Callable<Integer> {
                         .responses()
                         .get(0));
         wire.check(answer.errorCode(), answer.errorMessage(), "Cannot change " + named());
-        screen.out().println("Completed updating config for " + named() + ".");
-        if (answer.errorMessage() != null && !answer.errorMessage().isEmpty()) {
-            screen.out().println("  " + answer.errorMessage());
-        }
-        return Shell.DONE;
+        return answer.errorMessage();
     }
 }

@@ -28,7 +28,6 @@ final class LedgerCommand implements Callable<Integer> {
     @Option(
             names = "--topics",
             paramLabel = "TOPIC",
-            split = ",",
             description = "Names or patterns, separated by commas; all without.")
     private List<String> topics = new ArrayList<>();
 
@@ -73,9 +72,10 @@ final class LedgerCommand implements Callable<Integer> {
     }
 
     private Predicate<String> wanted() {
-        if (topics.isEmpty() || topics.contains("all")) {
+        List<String> words = TopicFilter.split(topics);
+        if (words.isEmpty() || words.contains("all")) {
             return topic -> true;
         }
-        return TopicFilter.anyOf(topics, spec);
+        return TopicFilter.anyOf(words, spec);
     }
 }

@@ -141,6 +141,9 @@ final class MirrorRows {
             map.put("topics", mirror.topics());
             map.put("sourceClusterId", mirror.sourceClusterId());
             map.put("sourceBootstrapServer", mirror.sourceBootstrapServers());
+            if (mirror.sourceStatus() != null) {
+                map.put("sourceStatus", mirror.sourceStatus());
+            }
             list.add(map);
         }
         return list;

@@ -20,6 +20,7 @@ import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,12 +56,9 @@ import picocli.CommandLine.Spec;
         })
 final class MirrorsCommand implements Callable<Integer> {
     private static final String BOOTSTRAP = "bootstrap.servers";
-    private static final String CONNECTING = "connecting";
+
     /** The server itself answers after 30 s of draining, a last sync and 30 s of stopping. */
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(100);
-
-    private static final int SOURCE_LOOKS = 30;
-    private static final long LOOK_MS = 100;
 
     @ArgGroup(multiplicity = "1", heading = "What to do:%n")
     private Action action;
@@ -110,7 +108,7 @@ final class MirrorsCommand implements Callable<Integer> {
             names = "--mirror-config",
             paramLabel = "FILE",
             description =
-                    "With --create: properties of the mirror, such as bootstrap.servers, topics.include, topics.exclude.")
+                    "With --create: Kafka client properties for the source, and mirror keys such as topics.include.")
     private Path mirrorConfig;
 
     @Option(
@@ -119,18 +117,16 @@ final class MirrorsCommand implements Callable<Integer> {
             description = "With --create: the source's bootstrap.servers, in place of a file.")
     private String source;
 
+    @Option(names = "--broker-paths", description = "With --create: " + StoreUpload.OPTION_HELP)
+    private boolean brokerPaths;
+
     @Option(
             names = "--topics",
             paramLabel = "TOPIC",
-            split = ",",
             description = "Names, patterns (RE2) or 'all', separated by commas.")
     private List<String> topics = new ArrayList<>();
 
-    @Option(
-            names = "--exclude",
-            paramLabel = "PATTERN",
-            split = ",",
-            description = "Patterns taken out of --topics again.")
+    @Option(names = "--exclude", paramLabel = "PATTERN", description = "Patterns taken out of --topics again.")
     private List<String> exclude = new ArrayList<>();
 
     @Option(
@@ -199,6 +195,8 @@ final class MirrorsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        topics = TopicFilter.split(topics);
+        exclude = TopicFilter.split(exclude);
         checkUsage();
         Map<String, String> configs = action.create ? configs() : Map.of();
         Predicate<String> shown =
@@ -214,9 +212,7 @@ final class MirrorsCommand implements Callable<Integer> {
                 return receipt(wire, shown);
             }
             int code = change(wire, configs);
-            if (code == Shell.DONE && action.create && !json) {
-                tellOfSource(wire);
-            }
+
             if (code == Shell.DONE && watchSeconds != null) {
                 watch(wire, shown);
             }
@@ -236,6 +232,7 @@ final class MirrorsCommand implements Callable<Integer> {
                 topics.stream().noneMatch(String::isBlank) && exclude.stream().noneMatch(String::isBlank),
                 "--topics and --exclude need names: an empty one is given");
         require(action.create || mirrorConfig == null, "--mirror-config goes with --create");
+        require(action.create || !brokerPaths, "--broker-paths goes with --create");
         require(action.create || source == null, "--source goes with --create");
         require(
                 !action.create || mirrorConfig != null || source != null,
@@ -283,6 +280,11 @@ final class MirrorsCommand implements Callable<Integer> {
             screen.err().println("No mirrors at " + wire.address() + ".");
         } else {
             print(MirrorRows.list(mirrors).lines());
+            mirrors.stream()
+                    .filter(listing -> listing.sourceStatus() != null
+                            && !listing.sourceStatus().equals(MirrorRows.CONNECTED))
+                    .forEach(listing -> screen.err()
+                            .println("Mirror " + listing.mirror() + ": " + Printable.text(listing.sourceStatus())));
         }
         return Shell.DONE;
     }
@@ -299,9 +301,8 @@ final class MirrorsCommand implements Callable<Integer> {
         } else {
             print(LedgerRows.receipts(last.values()).lines());
             screen.err()
-                    .println(
-                            "LAST-MIRRORED is the end of what came from the source; END-OFFSET counts the markers, too,"
-                                    + " that the stop wrote behind it.");
+                    .println("MIRRORED-TO is the end of what came from the source; END-OFFSET counts the markers, too,"
+                            + " that the stop wrote behind it.");
         }
         return Shell.DONE;
     }
@@ -353,7 +354,7 @@ final class MirrorsCommand implements Callable<Integer> {
         }
         for (MirrorDescription described : mirrors) {
             for (String remark : MirrorRows.remarks(described)) {
-                screen.err().println("Mirror " + described.mirror() + ": " + remark);
+                screen.err().println("Mirror " + described.mirror() + ": " + Printable.text(remark));
             }
         }
         return Shell.DONE;
@@ -361,10 +362,12 @@ final class MirrorsCommand implements Callable<Integer> {
 
     /** Asks for descriptions; empty list means all. An error of the whole call or of one mirror is thrown. */
     static List<MirrorDescription> described(Wire wire, List<String> names) {
-        DescribeClusterMirrorsResponse answer = wire.mirrors(
-                PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
-                new DescribeClusterMirrorsRequest(names),
-                DescribeClusterMirrorsResponse.class);
+        return described(wire, new DescribeClusterMirrorsRequest(names));
+    }
+
+    static List<MirrorDescription> described(Wire wire, DescribeClusterMirrorsRequest request) {
+        DescribeClusterMirrorsResponse answer =
+                wire.mirrors(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, request, DescribeClusterMirrorsResponse.class);
         wire.check(answer.errorCode(), answer.errorMessage(), "Cannot describe the mirrors");
         for (MirrorDescription described : answer.mirrors()) {
             wire.check(described.errorCode(), described.errorMessage(), "Cannot describe mirror " + described.mirror());
@@ -374,8 +377,7 @@ final class MirrorsCommand implements Callable<Integer> {
 
     private int change(Wire wire, Map<String, String> configs) {
         if (action.create) {
-            return result(
-                    wire, PrivateApi.CREATE_CLUSTER_MIRROR, new CreateClusterMirrorRequest(mirror, configs), "Created");
+            return create(wire, configs);
         }
         if (action.delete) {
             return result(wire, PrivateApi.DELETE_CLUSTER_MIRROR, new DeleteClusterMirrorRequest(mirror), "Deleted");
@@ -446,24 +448,21 @@ final class MirrorsCommand implements Callable<Integer> {
         return ok ? Shell.DONE : Shell.FAILED;
     }
 
-    /** A mirror may be created before its source is there; a wrong address looks the same and is better known at once. */
-    private void tellOfSource(Wire wire) {
-        String status = CONNECTING;
-        try {
-            for (int look = 0; look < SOURCE_LOOKS && status.equals(CONNECTING) && Watch.rest(LOOK_MS); look++) {
-                status = described(wire, mirrorNames()).get(0).sourceStatus();
-            }
-        } catch (Refused e) {
-            status = e.getMessage();
+    /** A mirror may be created while its source is down, so connection faults are warnings. */
+    private int create(Wire wire, Map<String, String> configs) {
+        MirrorResponse response =
+                changed(wire, PrivateApi.CREATE_CLUSTER_MIRROR, new CreateClusterMirrorRequest(mirror, configs));
+        if (response.errorCode() != 0 || !json) {
+            result(response, "Created");
         }
-        if (!status.equals(MirrorRows.CONNECTED)) {
-            String why = status.equals(CONNECTING) ? "its source has not answered yet" : status;
-            screen.err()
-                    .println("Warning: " + why
-                            + ". The mirror is there and goes on trying; if the address is wrong: kagami"
-                            + " configs --alter --entity-type cluster-mirrors --entity-name " + mirror
-                            + " --add-config bootstrap.servers=HOST:PORT");
+        SourceReport report = SourceReport.of(wire, mirror);
+        if (json) {
+            Map<String, Object> result = resultJson(response, true);
+            report.addTo(result, response.warnings());
+            print(List.of(Json.write(result)));
         }
+        report.print(screen, json);
+        return Shell.DONE;
     }
 
     /** A server that ends, or says nothing, with the command in its hands may have taken it. */
@@ -525,7 +524,7 @@ final class MirrorsCommand implements Callable<Integer> {
     }
 
     private Map<String, String> configs() {
-        Map<String, String> configs = ConnectionOptions.read(mirrorConfig);
+        Map<String, String> configs = ClientConfig.properties(mirrorConfig, screen.err());
         if (source != null) {
             require(
                     configs.put(BOOTSTRAP, source) == null,
@@ -533,9 +532,12 @@ final class MirrorsCommand implements Callable<Integer> {
                             + " both name the source; give one of them");
         }
         if (!configs.containsKey(BOOTSTRAP)) {
-            throw new Refused(mirrorConfig + " does not name the source: " + BOOTSTRAP + " is missing");
+            // The broker refuses it, and names all other problems of the file as well.
+            screen.err()
+                    .println("kagami: " + mirrorConfig + " does not name the source: set " + BOOTSTRAP
+                            + " or give --source");
         }
-        return configs;
+        return brokerPaths ? configs : StoreUpload.inline(configs);
     }
 
     private List<String> mirrorNames() {

@@ -1,5 +1,6 @@
 package io.kagami.cli;
 
+import io.kagami.protocol.PatternList;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -12,6 +13,13 @@ final class TopicFilter {
     private static final Pattern PLAIN_NAME = Pattern.compile("[a-zA-Z0-9._-]+");
 
     private TopicFilter() {}
+
+    /** The entries of a repeatable, comma-separated option. A trailing comma adds none. */
+    static List<String> split(List<String> arguments) {
+        return arguments.stream()
+                .flatMap(argument -> PatternList.split(argument.replaceAll(",+$", "")).stream())
+                .toList();
+    }
 
     /** @throws ParameterException when one of them is no pattern */
     static Predicate<String> anyOf(List<String> words, CommandSpec spec) {

@@ -187,7 +187,7 @@ final class Alignment {
                 return;
             }
             if (answer.refused()) {
-                outcome.failed(part, Failure.retryable("alignment: " + answer.text()));
+                outcome.failed(part, answer.refusal());
             } else if (!answer.ok() || at.isEmpty()) {
                 again(run, answer.text(), attempt);
             } else {
@@ -213,7 +213,7 @@ final class Alignment {
         MirrorPart part = run.part();
         Optional<Position> local = mirror.local().position(part.id);
         if (answer.refused()) {
-            outcome.failed(part, Failure.retryable("alignment: " + answer.text()));
+            outcome.failed(part, answer.refusal());
             return;
         }
         if (!answer.ok() || local.isEmpty()) {

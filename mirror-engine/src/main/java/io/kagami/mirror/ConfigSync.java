@@ -111,7 +111,7 @@ final class ConfigSync {
             for (Change change : ConfigRules.compare(
                     there,
                     mirror.cluster().configs(topic),
-                    mirror.config().propertiesExclude(),
+                    mirror.config().propertiesExclude()::includes,
                     accept,
                     mirror.cluster()::configDefault,
                     mirror.cluster()::configProblem)) {

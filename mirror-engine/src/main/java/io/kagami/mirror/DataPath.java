@@ -21,6 +21,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -80,6 +81,7 @@ final class DataPath implements SourceFetcher.Listener {
 
     @Override
     public void onPartition(SourceFetcher from, MirrorPart part, Slot asked, PartitionData data, FetchAnswer answer) {
+        source.faults().onResponse(AclOperation.READ, part.id.topic(), data.errorCode());
         if (data.errorCode() != 0) {
             onError(part, data);
             return;
@@ -387,7 +389,10 @@ final class DataPath implements SourceFetcher.Listener {
                 events.suspectDeleted(part);
             }
             case TOPIC_AUTHORIZATION_FAILED ->
-                events.failed(part, Failure.retryable("the source refuses READ on topic " + part.id.topic()));
+                events.failed(
+                        part,
+                        Failure.untilResolved("the source refuses READ on topic " + part.id.topic()
+                                + "; add that ACL for the mirror's principal"));
             default -> events.failed(part, Failure.retryable("the source answered a fetch with " + error.name()));
         }
     }

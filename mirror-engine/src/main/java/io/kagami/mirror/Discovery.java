@@ -8,6 +8,7 @@ import io.kagami.mirror.core.MetadataDiff;
 import io.kagami.mirror.core.MetadataDiff.Finding;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.protocol.MirrorMessages.TopicResult;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -58,6 +60,7 @@ final class Discovery {
     private int failures;
     private boolean closed;
     private boolean creating;
+    private boolean nothingVisible;
 
     /** What discovery sees and does of the mirror. */
     interface Parts {
@@ -106,13 +109,20 @@ final class Discovery {
         running = true;
         timer.cancel();
         boolean all = mirror.config().discovery() != null || !missing.isEmpty();
-        source.metadata(all ? null : names(), this::round, failure -> {
+        Consumer<Throwable> failed = failure -> {
             running = false;
             failures++;
             mirror.meters().fetchError("METADATA");
             schedule(RetryPolicy.backoffMs(
                     failures, RETRY_INITIAL_MS, RETRY_MAX_MS, mirror.turns().jitter()));
-        });
+        };
+        List<String> expected = names();
+        if (all) {
+            expected.addAll(mirror.config().includedNames());
+            source.allTopics(expected, this::round, failed);
+        } else {
+            source.metadata(expected, this::round, failed);
+        }
     }
 
     /** Selections or the interval may be others now. What is excluded is paused at once, also while the source is away. */
@@ -155,6 +165,13 @@ final class Discovery {
         Map<String, MetadataDiff.Source> there = new HashMap<>();
         Set<String> unreadable = new HashSet<>();
         for (ClusterMetadata.Topic topic : answer.topics().values()) {
+            if (topic.internal()
+                    && mirror.cluster()
+                            .topic(topic.name())
+                            .filter(local -> mirror.name().equals(local.mirror()))
+                            .isEmpty()) {
+                continue;
+            }
             Errors error = Errors.forCode(topic.errorCode());
             if (error == Errors.NONE) {
                 there.put(
@@ -179,6 +196,12 @@ final class Discovery {
                 taken.add(name);
             }
         }
+        TopicSelector include = mirror.config().discovery();
+        nothingVisible = include != null
+                && mirror.config().isSecured()
+                && locals.isEmpty()
+                && unreadable.isEmpty()
+                && there.keySet().stream().noneMatch(include::includes);
         List<Finding> findings = MetadataDiff.compare(
                 locals,
                 taken,
@@ -187,7 +210,8 @@ final class Discovery {
                 mirror.config().discovery(),
                 mirror.config().exclude());
         long next = mirror.options().refreshIntervalMs();
-        if (act(findings, answer, informed)) {
+        // A new mirror that sees no topic usually waits for its ACLs.
+        if (act(findings, answer, informed) || nothingVisible || (locals.isEmpty() && !unreadable.isEmpty())) {
             next = Math.min(next, CONFIRM_MS);
         }
         sourceMirrors.paths(told -> {
@@ -285,6 +309,11 @@ final class Discovery {
     List<String> notes() {
         List<String> notes = new ArrayList<>(exclusion.notes());
         notes.addAll(unmirrored.notes());
+        if (nothingVisible && source.isReachable()) {
+            notes.add("topics.include matches no topic at "
+                    + String.join(",", mirror.config().bootstrapServers())
+                    + "; topics without a DESCRIBE or READ ACL for the mirror's principal are not listed");
+        }
         return notes;
     }
 

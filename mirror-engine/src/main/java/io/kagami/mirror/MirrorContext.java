@@ -1,5 +1,6 @@
 package io.kagami.mirror;
 
+import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalPartitions;
@@ -64,5 +65,13 @@ record MirrorContext(
     /** Whether the topic's overrides here, which are the source's, say that it is compacted. */
     boolean compacted(String topic) {
         return cluster.configs(topic).getOrDefault("cleanup.policy", "").contains("compact");
+    }
+
+    /** Whether the topic is active in this mirror, or would be started by {@code topics.include}. */
+    boolean covers(String topic) {
+        return cluster.topic(topic)
+                .map(local -> name.equals(local.mirror()) && local.desired() != Desired.STOPPED)
+                .orElseGet(() ->
+                        config().discovery() != null && config().discovery().matches(topic));
     }
 }

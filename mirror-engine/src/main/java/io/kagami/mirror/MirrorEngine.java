@@ -3,11 +3,13 @@ package io.kagami.mirror;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 
@@ -38,6 +40,12 @@ public interface MirrorEngine extends AutoCloseable {
             String mirror, List<String> topics, List<String> exclude, Set<Permit> permits);
 
     CompletionStage<MirrorDescription> describe(String mirror, boolean withPartitions);
+
+    /** Contacts the source and evaluates the mirror's filters and ACLs there. An unreachable source gives a warning, not an error. */
+    default CompletionStage<SourceCheck> checkSource(String mirror) {
+        return CompletableFuture.completedFuture(
+                new SourceCheck(List.of(), List.of("this engine does not check sources")));
+    }
 
     /** What is remembered here of the partition for mirrors from or to that cluster, also when they are gone; completes when the journal is read. */
     CompletionStage<KnownCommon.Memory> memory(String clusterId, Uuid topicId, int partition);

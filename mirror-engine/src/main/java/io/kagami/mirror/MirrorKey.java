@@ -1,9 +1,12 @@
 package io.kagami.mirror;
 
+import io.kagami.protocol.security.SecurityKeys;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigDef;
@@ -21,7 +24,10 @@ public enum MirrorKey {
             ConfigDef.Type.STRING,
             "the only cluster that is mirrored from; filled in with the id of the one that answers first"),
     SECURITY_PROTOCOL(
-            "security.protocol", "PLAINTEXT", ConfigDef.Type.STRING, "how the source is reached; nothing else yet"),
+            "security.protocol",
+            "PLAINTEXT",
+            ConfigDef.Type.STRING,
+            "PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL; Kafka's ssl.* and sasl.* client keys apply"),
     REQUEST_TIMEOUT(
             "request.timeout.ms", "30000", ConfigDef.Type.INT, "a request without an answer is given up after this"),
     IDLE(
@@ -72,7 +78,7 @@ public enum MirrorKey {
                     + "min.insync.replicas,mirror.replication.throttled.replicas,"
                     + "mirror.support.unclean.leader.election",
             ConfigDef.Type.LIST,
-            "settings of topics that are not taken from the source but set here"),
+            "names or patterns of topic configs that are not synced and can be set on the destination"),
     CONFIG_DESTRUCTIVE(
             "config.sync.destructive",
             "hold",
@@ -138,5 +144,12 @@ public enum MirrorKey {
     /** By name, in the order of the table. */
     public static Map<String, MirrorKey> byName() {
         return BY_NAME;
+    }
+
+    /** Every key that a mirror accepts: these, and Kafka's security keys. */
+    public static Set<String> allNames() {
+        Set<String> names = new TreeSet<>(BY_NAME.keySet());
+        names.addAll(SecurityKeys.names());
+        return names;
     }
 }

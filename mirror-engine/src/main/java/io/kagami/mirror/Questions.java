@@ -1,5 +1,6 @@
 package io.kagami.mirror;
 
+import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import io.kagami.protocol.client.Reply;
 import java.util.ArrayList;
@@ -45,6 +46,13 @@ final class Questions {
     record Answer(Errors error, String text, long sourceStart, EpochAnswer epochEnd) {
         boolean ok() {
             return error == null;
+        }
+
+        /** The failure of an alignment that was {@link #refused}. */
+        Failure refusal() {
+            return error == Errors.TOPIC_AUTHORIZATION_FAILED
+                    ? Failure.untilResolved("alignment: " + text + "; add a READ ACL for the mirror's principal")
+                    : Failure.retryable("alignment: " + text);
         }
 
         /** Refused for what it is, not for who leads it or whether the source answers. */

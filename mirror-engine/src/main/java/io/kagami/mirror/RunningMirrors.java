@@ -2,6 +2,7 @@ package io.kagami.mirror;
 
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
@@ -11,6 +12,7 @@ import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
@@ -56,6 +58,7 @@ public final class RunningMirrors implements MirrorEngine {
     private final EventLoopGroup group;
     private final Function<ClientOptions, ClusterClient> clients;
     private final FlightBudget budget;
+    private final MirrorCredentials credentials;
     private final int frameBytesMax;
     private final Map<String, Entry> mirrors = new ConcurrentHashMap<>();
     private boolean closed;
@@ -81,6 +84,7 @@ public final class RunningMirrors implements MirrorEngine {
             LocalGroups groups,
             SyncedOffsets synced,
             EngineOptions options,
+            MirrorCredentials credentials,
             InstantSource clock,
             MeterRegistry registry) {
         this.local = local;
@@ -91,6 +95,7 @@ public final class RunningMirrors implements MirrorEngine {
         this.synced = synced;
         this.options = options;
         this.clock = clock;
+        this.credentials = credentials;
         this.registry = registry;
         this.group = Transports.newGroup(1, "mirror-io");
         this.clients = clientOptions -> new NettyClusterClient(clientOptions, group);
@@ -160,20 +165,25 @@ public final class RunningMirrors implements MirrorEngine {
         return now;
     }
 
-    /** Null when it can't be used: an older or newer version stored what this one does not take. */
     private static MirrorConfig parse(MirrorSpec spec) {
-        try {
-            return MirrorConfig.parse(spec.configs());
-        } catch (Refused e) {
+        MirrorConfig config = MirrorConfig.read(spec.configs());
+        if (!config.problems().isEmpty()) {
             LOG.atError()
                     .addKeyValue("mirror", spec.name())
-                    .addKeyValue("reason", e.getMessage())
-                    .log("A stored mirror configuration is not valid; it has no effect");
-            return null;
+                    .addKeyValue(
+                            "reason", MirrorConfig.invalid(config.problems()).getMessage())
+                    .log("The stored configuration is invalid; the mirror does not connect until it is altered");
         }
+        return config;
     }
 
     private ClusterClient client(String mirror, MirrorConfig config) {
+        if (!config.problems().isEmpty()) {
+            return new DisabledClient(
+                    "invalid stored " + MirrorConfig.invalid(config.problems()).getMessage()
+                            + "; correct it with kagami configs --alter --entity-type cluster-mirrors --entity-name "
+                            + mirror + ", or delete the mirror");
+        }
         return clients.apply(new ClientOptions(
                 config.bootstrapServers(),
                 "kagami-mirror-" + mirror,
@@ -182,14 +192,13 @@ public final class RunningMirrors implements MirrorEngine {
                 config.receiveBufferBytes(),
                 frameBytesMax,
                 Duration.ofMillis(config.idleMs()),
-                options.sourceHosts()));
+                options.sourceHosts(),
+                credentials.security(mirror, config.security())));
     }
 
     private void begin(MirrorSpec spec) {
         MirrorConfig config = parse(spec);
-        if (config == null) {
-            return; // the others go on
-        }
+
         MirrorLoop loop = new MirrorLoop(spec.name(), clock);
         MirrorContext context = new MirrorContext(
                 spec.name(),
@@ -290,6 +299,15 @@ public final class RunningMirrors implements MirrorEngine {
         return onLoop(
                 mirror,
                 (entry, answer) -> answer.complete(Descriptions.of(entry.context(), entry.mirror(), withPartitions)));
+    }
+
+    @Override
+    public CompletionStage<SourceCheck> checkSource(String mirror) {
+        CompletionStage<SourceCheck> check = onLoop(mirror, (entry, result) -> new SourceInspection(
+                        entry.context(), entry.mirror().source(), result::complete)
+                .start());
+        // The loop drops its timers when the mirror is deleted meanwhile.
+        return check.toCompletableFuture().orTimeout(2 * SourceInspection.TIMEOUT_MS, TimeUnit.MILLISECONDS);
     }
 
     @Override

@@ -3,21 +3,27 @@ package io.kagami.mirror;
 import io.kagami.mirror.MirrorPart.SourceKey;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.client.AnswerLost;
 import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
 import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -33,6 +39,8 @@ final class SourceCluster {
     private ClusterClient client;
     private final Consumer<String> onForeign;
     private final Map<String, Topic> topics = new HashMap<>();
+
+    private final SourceFaults faults = new SourceFaults();
 
     private String pinned;
     private String foreign;
@@ -71,6 +79,7 @@ final class SourceCluster {
     void reconnect(ClusterClient fresh, String expected) {
         ClusterClient old = client;
         client = fresh;
+        faults.forgetBrokers();
         foreign = null;
         if (expected != null) {
             pinned = expected;
@@ -80,10 +89,65 @@ final class SourceCluster {
 
     /** Topics by name, null for all. Exactly one of the consumers runs, on the loop; {@code ok} not before the cluster id is pinned and is the right one. */
     void metadata(Collection<String> names, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
-        onLoop(client.metadata(names), answer -> accept(answer, ok, failed), failure -> {
+        ClusterClient used = client;
+        onLoop(used.metadata(names), answer -> accept(answer, ok, failed), failure -> {
+            if (used != client) {
+                metadata(names, ok, failed);
+                return;
+            }
             unreachable(failure);
             failed.accept(failure);
         });
+    }
+
+    /**
+     * Lists all topics, then requests the expected ones that are absent by name. A listing omits topics that the principal may not describe, and only a
+     * request by name tells those from deleted ones.
+     */
+    void allTopics(Collection<String> expected, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
+        metadata(
+                null,
+                listed -> {
+                    List<String> absent = expected.stream()
+                            .filter(name -> !listed.topics().containsKey(name))
+                            .distinct()
+                            .toList();
+                    if (absent.isEmpty()) {
+                        ok.accept(listed);
+                        return;
+                    }
+                    metadata(
+                            absent,
+                            named -> {
+                                Map<String, ClusterMetadata.Topic> all = new TreeMap<>(named.topics());
+                                all.putAll(listed.topics());
+                                ok.accept(new ClusterMetadata(
+                                        listed.clusterId(), listed.controllerId(), listed.nodes(), all));
+                            },
+                            failed);
+                },
+                failed);
+    }
+
+    SourceFaults faults() {
+        return faults;
+    }
+
+    /** Records whether a connection to the broker could be made. */
+    private <T> void onBroker(int node, CompletionStage<T> stage, Consumer<T> ok, Consumer<Throwable> failed) {
+        ClusterClient used = client;
+        onLoop(
+                stage,
+                value -> {
+                    faults.connected(node);
+                    ok.accept(value);
+                },
+                failure -> {
+                    if (used == client && failure instanceof ConnectionClosed && !(failure instanceof AnswerLost)) {
+                        faults.connectFailed(node, text(failure), mirror.turns().elapsedMs());
+                    }
+                    failed.accept(failure);
+                });
     }
 
     private void accept(ClusterMetadata answer, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
@@ -121,6 +185,7 @@ final class SourceCluster {
     }
 
     private void learn(ClusterMetadata.Topic topic) {
+        faults.onResponse(AclOperation.DESCRIBE, topic.name(), topic.errorCode());
         if (topic.errorCode() != 0) {
             return;
         }
@@ -249,7 +314,7 @@ final class SourceCluster {
     }
 
     void send(int node, ApiMessage request, int versionMax, Consumer<Reply> ok, Consumer<Throwable> failed) {
-        onLoop(client.send(node, request, versionMax), ok, failed);
+        onBroker(node, client.send(node, request, versionMax), ok, failed);
     }
 
     void sendToAny(ApiMessage request, Consumer<Reply> ok, Consumer<Throwable> failed) {
@@ -257,7 +322,7 @@ final class SourceCluster {
     }
 
     void connect(int node, Consumer<Connection> ok, Consumer<Throwable> failed) {
-        onLoop(client.connect(node), ok, failed);
+        onBroker(node, client.connect(node), ok, failed);
     }
 
     /** Brokers that the last metadata named. */
@@ -288,6 +353,7 @@ final class SourceCluster {
         answeredAtMs = mirror.turns().nowMs();
         if (unreachableSinceMs >= 0) {
             LOG.atInfo().addKeyValue("mirror", mirror.name()).log("The source answers again");
+            faults.forgetBrokers();
         }
         unreachableSinceMs = -1;
         unreachableWhy = null;
@@ -325,7 +391,17 @@ final class SourceCluster {
         if (unreachableSinceMs >= 0) {
             return "source unreachable since " + Instant.ofEpochMilli(unreachableSinceMs) + ": " + unreachableWhy;
         }
-        return answeredAtMs < 0 ? "connecting" : "connected";
+        if (answeredAtMs < 0) {
+            return "connecting";
+        }
+        List<String> notes = new ArrayList<>(List.of("connected"));
+        notes.addAll(faults.brokerNotes(
+                nodes().stream().map(Node::id).collect(Collectors.toSet()),
+                mirror.turns().elapsedMs()));
+        faults.aclNotes(mirror::covers)
+                .forEach(note -> notes.add(
+                        note + " at " + String.join(",", mirror.config().bootstrapServers())));
+        return String.join("; ", notes);
     }
 
     static String text(Throwable failure) {

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -90,6 +91,7 @@ final class SourceConfigs {
             DescribeConfigsResponseData body = (DescribeConfigsResponseData) reply.body();
             for (DescribeConfigsResult result : body.results()) {
                 Errors error = Errors.forCode(result.errorCode());
+                source.faults().onResponse(AclOperation.DESCRIBE_CONFIGS, result.resourceName(), result.errorCode());
                 if (error != Errors.NONE) {
                     found.problems()
                             .add(new Problem(

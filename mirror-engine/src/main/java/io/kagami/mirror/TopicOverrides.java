@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.apache.kafka.common.acl.AclOperation;
 
 /**
  * The overrides that topics about to be created get. Without the right to describe them the defaults are used, and a note says so; a
@@ -17,10 +18,12 @@ final class TopicOverrides {
 
     private final MirrorContext mirror;
     private final SourceConfigs configs;
+    private final SourceFaults faults;
     private final Deque<String> notes = new ArrayDeque<>();
 
     TopicOverrides(MirrorContext mirror, SourceCluster source) {
         this.mirror = mirror;
+        this.faults = source.faults();
         this.configs = new SourceConfigs(mirror, source, "defaults are used");
     }
 
@@ -31,7 +34,10 @@ final class TopicOverrides {
     /** {@code done} runs once, also when the source refuses: what could not be read is missing in the map. */
     void read(List<String> topics, Consumer<Map<String, Map<String, String>>> done) {
         configs.read(topics, found -> {
-            found.problems().forEach(problem -> note(problem.toString()));
+            // A missing ACL is reported by SourceFaults, for as long as it is missing.
+            found.problems().stream()
+                    .filter(problem -> !faults.isDenied(AclOperation.DESCRIBE_CONFIGS, problem.topic()))
+                    .forEach(problem -> note(problem.toString()));
             Map<String, Map<String, String>> usable = new HashMap<>();
             found.overrides().forEach((topic, overrides) -> usable.put(topic, usable(topic, overrides)));
             done.accept(usable);
@@ -41,7 +47,7 @@ final class TopicOverrides {
     private Map<String, String> usable(String topic, Map<String, String> overrides) {
         Map<String, String> usable = new TreeMap<>();
         overrides.forEach((key, value) -> {
-            if (mirror.config().propertiesExclude().contains(key)) {
+            if (mirror.config().propertiesExclude().includes(key)) {
                 return;
             }
             String problem = mirror.cluster().configProblem(key, value);

@@ -57,8 +57,10 @@ final class TopicStarter {
             Set<Permit> permits,
             Consumer<List<TopicResult>> done,
             Consumer<Throwable> failed) {
-        source.metadata(
-                null,
+        source.allTopics(
+                words.stream()
+                        .filter(word -> TopicSelector.plainName(word) && !word.equals(TopicSelector.ALL))
+                        .toList(),
                 answer -> {
                     List<TopicResult> refused = new ArrayList<>();
                     List<String> names;
@@ -91,7 +93,10 @@ final class TopicStarter {
             TopicSelector pattern = selector(List.of(word), exclude);
             boolean any = false;
             for (ClusterMetadata.Topic topic : answer.topics().values()) {
-                if (topic.errorCode() == 0 && pattern.matches(topic.name()) && byPattern(topic.name())) {
+                if (topic.errorCode() == 0
+                        && !topic.internal()
+                        && pattern.matches(topic.name())
+                        && byPattern(topic.name())) {
                     names.put(topic.name(), true);
                     any = true;
                 }
@@ -122,7 +127,13 @@ final class TopicStarter {
                     "topics.exclude of the mirror has \"" + rule + "\", which matches"));
         } else if (topic == null || topic.errorCode() != 0) {
             Errors error = topic == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.forCode(topic.errorCode());
-            refused.add(result(name, error.code(), "at the source: " + error.message()));
+            refused.add(result(
+                    name,
+                    error.code(),
+                    "at the source: " + error.message()
+                            + (error == Errors.TOPIC_AUTHORIZATION_FAILED
+                                    ? " Add ACLs that allow the mirror's principal READ and DESCRIBE_CONFIGS on it."
+                                    : "")));
         } else if (taken.excludedBy(name) == null) {
             names.put(name, true);
         }

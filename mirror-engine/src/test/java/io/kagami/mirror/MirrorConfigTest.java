@@ -38,7 +38,8 @@ class MirrorConfigTest {
         assertThat(config.discovery()).isNull();
         assertThat(config.exclude().excludedBy("__consumer_offsets")).isEqualTo("__.*");
         assertThat(config.haltOnRetentionGap()).isFalse();
-        assertThat(config.propertiesExclude()).contains("min.insync.replicas").hasSize(10);
+        assertThat(config.propertiesExclude().includes("min.insync.replicas")).isTrue();
+        assertThat(config.propertiesExclude().includes("retention.ms")).isFalse();
     }
 
     @ParameterizedTest
@@ -55,7 +56,10 @@ class MirrorConfigTest {
         "throttle.rate, 0",
         "throttle.rate, fast",
         "topics.include, a(",
-        "security.protocol, SSL",
+        "security.protocol, TLS",
+        "bootstrap.servers, a:1 b:2",
+        "bootstrap.servers, ::1:9092",
+        "bootstrap.servers, []:9092",
         "bootstrap.servers, nowhere",
         "bootstrap.servers, host:0",
         "bootstrap.servers, host:x",
@@ -79,11 +83,24 @@ class MirrorConfigTest {
     }
 
     @Test
-    void credentialsAreRefusedWithoutRepeatingThem() {
-        assertThatThrownBy(() -> with("sasl.jaas.config", "user=\"u\" password=\"hunter2\""))
-                .hasMessageContaining("sasl.jaas.config")
-                .hasMessageContaining("not supported yet")
-                .hasMessageNotContaining("hunter2");
+    void anInvalidStoredConfigurationIsReadWithAllItsProblems() {
+        MirrorConfig config =
+                MirrorConfig.read(Map.of("bootstrap.servers", "a:1 b:2", "salvage", "sure", "topics.exclude", "("));
+        assertThat(config.problems()).hasSize(3).anyMatch(problem -> problem.contains("separate with commas"));
+        assertThat(config.exclude().excludedBy("__mine"))
+                .as("no topic is paused by a substitute")
+                .isNull();
+    }
+
+    @Test
+    void patternsKeepTheirCommasAndMatchEveryGroupName() {
+        assertThat(List.of("shard12", "x"))
+                .allMatch(with("topics.include", "shard[0-9]{1,3}, [x,y]").discovery()::matches);
+        assertThat(with("topic.properties.exclude", "retention.*")
+                        .propertiesExclude()
+                        .includes("retention.ms"))
+                .isTrue();
+        assertThat(with().syncs().groups().matches("two\nlines")).isTrue();
     }
 
     @Test

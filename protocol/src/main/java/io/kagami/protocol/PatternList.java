@@ -30,11 +30,6 @@ public final class PatternList {
         return entries;
     }
 
-    /** The entries of several lists, in order. */
-    public static List<String> split(List<String> lists) {
-        return lists.stream().flatMap(list -> split(list).stream()).toList();
-    }
-
     private static boolean insideRepeat(String text, int comma) {
         int before = comma - 1;
         while (before >= 0 && Character.isDigit(text.charAt(before))) {

@@ -7,8 +7,10 @@ import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
+import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.MirrorConfig;
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.core.TopicSelector;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.Request;
 import java.util.ArrayList;
@@ -18,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -43,16 +44,16 @@ final class AlterConfigsHandler {
     private final MetadataOptions options;
     private final BrokerConfigs brokers;
     private final GroupConfigs groups;
-    private final MirrorConfigs mirrors;
+    private final MirrorAlteration mirrors;
     private final SubscriptionConfigs subscriptions;
     private final LoggerConfigs loggers;
 
-    AlterConfigsHandler(Cluster cluster, MetadataOptions options) {
+    AlterConfigsHandler(Cluster cluster, MetadataOptions options, ConfigAdmission admission) {
         this.cluster = cluster;
         this.options = options;
         this.brokers = new BrokerConfigs(cluster, options);
         this.groups = new GroupConfigs(cluster, options);
-        this.mirrors = new MirrorConfigs(cluster);
+        this.mirrors = new MirrorAlteration(cluster, admission);
         this.subscriptions = new SubscriptionConfigs(cluster);
         this.loggers = new LoggerConfigs(cluster.nodeId());
     }
@@ -207,9 +208,9 @@ final class AlterConfigsHandler {
         if (mirror == null) {
             return Optional.empty();
         }
-        Set<String> own = MirrorConfig.parse(mirror.configs()).propertiesExclude();
+        TopicSelector own = MirrorConfig.read(mirror.configs()).propertiesExclude();
         List<String> theirs = changes.keySet().stream()
-                .filter(key -> !own.contains(key))
+                .filter(key -> !own.includes(key))
                 .filter(key -> !Objects.equals(changes.get(key), topic.configs().get(key)))
                 .sorted()
                 .toList();

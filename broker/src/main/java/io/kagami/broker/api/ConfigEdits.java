@@ -1,6 +1,7 @@
 package io.kagami.broker.api;
 
 import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.protocol.PatternList;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -119,7 +120,14 @@ final class ConfigEdits {
     }
 
     private static List<String> split(String list) {
-        return List.of(list.strip().split("\\s*,\\s*"));
+        List<String> entries = new ArrayList<>(PatternList.split(list));
+        // As in Kafka, trailing commas add no entries.
+        while (!list.isBlank()
+                && !entries.isEmpty()
+                && entries.get(entries.size() - 1).isEmpty()) {
+            entries.remove(entries.size() - 1);
+        }
+        return entries;
     }
 
     /** What there will be. */

@@ -1,6 +1,7 @@
 package io.kagami.broker.api;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.mirror.ConfigAdmission;
 import java.util.Map;
 import java.util.function.BiPredicate;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -13,12 +14,16 @@ public final class MetadataApis {
      * @param led whether a partition of this number has a log that can be read here; without one it has no leader
      */
     public static Map<Short, Handler> handlers(
-            Cluster cluster, MetadataOptions options, BiPredicate<String, Integer> led, MirroredTopics mirrored) {
+            Cluster cluster,
+            MetadataOptions options,
+            BiPredicate<String, Integer> led,
+            MirroredTopics mirrored,
+            ConfigAdmission admission) {
         MetadataHandler metadata = new MetadataHandler(cluster, options, led);
         TopicHandler topics = new TopicHandler(cluster, options, mirrored);
         CreatePartitionsHandler growth = new CreatePartitionsHandler(cluster, mirrored);
         ConfigHandler configs = new ConfigHandler(cluster, options);
-        AlterConfigsHandler alterations = new AlterConfigsHandler(cluster, options);
+        AlterConfigsHandler alterations = new AlterConfigsHandler(cluster, options, admission);
         ReplicasHandler replicas = new ReplicasHandler(cluster);
         FixedClusterHandler fixed = new FixedClusterHandler(cluster.nodeId());
         AclHandler acls = new AclHandler();

@@ -4,6 +4,7 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
+import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.MirrorEngine;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.KnownCommon;
@@ -12,6 +13,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
@@ -48,7 +50,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The private mirror RPCs, version 0: Create-, Delete-, Start-, Stop-, Pause-, Resume-, Recover-, List- and DescribeClusterMirrors. A request whose
+ * The private mirror RPCs, version 0: Create-, Alter-, Delete-, Start-, Stop-, Pause-, Resume-, Recover-, List- and DescribeClusterMirrors. A request whose
  * topics partly fail answers with error NONE and the topics' own errors; one that fails as a whole has the error at the top. Not yet: rights.
  */
 public final class MirrorHandler {
@@ -56,10 +58,13 @@ public final class MirrorHandler {
 
     private final Cluster cluster;
     private final MirrorEngine engine;
+    private final ConfigAdmission admission;
     private final Predicate<TopicImage> stopped;
 
     /** @param stopped whether a topic's stop has ended in all its partitions; may be {@link Refused} while that is not known */
-    public MirrorHandler(Cluster cluster, MirrorEngine engine, Predicate<TopicImage> stopped) {
+    public MirrorHandler(
+            Cluster cluster, MirrorEngine engine, ConfigAdmission admission, Predicate<TopicImage> stopped) {
+        this.admission = admission;
         this.cluster = cluster;
         this.engine = engine;
         this.stopped = stopped;
@@ -69,6 +74,7 @@ public final class MirrorHandler {
     public Map<Short, Handler> handlers() {
         Map<Short, Handler> handlers = new HashMap<>();
         handlers.put(PrivateApi.CREATE_CLUSTER_MIRROR.key(), changing(PrivateApi.CREATE_CLUSTER_MIRROR, this::create));
+        handlers.put(PrivateApi.ALTER_CLUSTER_MIRROR.key(), changing(PrivateApi.ALTER_CLUSTER_MIRROR, this::alter));
         handlers.put(PrivateApi.DELETE_CLUSTER_MIRROR.key(), changing(PrivateApi.DELETE_CLUSTER_MIRROR, this::delete));
         handlers.put(
                 PrivateApi.START_MIRROR_TOPICS.key(),
@@ -183,9 +189,28 @@ public final class MirrorHandler {
 
     private CompletionStage<MirrorResponse> create(Body body) {
         CreateClusterMirrorRequest request = (CreateClusterMirrorRequest) body;
-        engine.check(request.mirror(), request.configs());
-        return cluster.createMirror(request.mirror(), request.configs())
-                .thenApply(image -> new MirrorResponse((short) 0, null, List.of(), List.of()));
+        return admission.inOrder(() -> {
+            ConfigAdmission.Admitted admitted = admission.admit(request.mirror(), Map.of(), request.configs(), false);
+            return cluster.createMirror(request.mirror(), admitted.changes())
+                    .thenApply(image -> new MirrorResponse((short) 0, null, List.of(), admitted.warnings()));
+        });
+    }
+
+    private CompletionStage<MirrorResponse> alter(Body body) {
+        AlterClusterMirrorRequest request = (AlterClusterMirrorRequest) body;
+        return new MirrorAlteration(cluster, admission)
+                .alter(
+                        request.mirror(),
+                        (keys, now, changes) -> {
+                            changes.putAll(request.changes());
+                            return Optional.empty();
+                        },
+                        false)
+                .thenApply(result -> new MirrorResponse(
+                        result == null ? 0 : result.errorCode(),
+                        result == null ? null : result.message(),
+                        List.of(),
+                        List.of()));
     }
 
     private CompletionStage<MirrorResponse> delete(Body body) {
@@ -207,20 +232,30 @@ public final class MirrorHandler {
 
     private CompletionStage<ApiMessage> list(Request request, Session session) {
         ClusterImage image = cluster.image();
-        List<MirrorListing> listings = new ArrayList<>();
+        List<CompletableFuture<MirrorListing>> listings = new ArrayList<>();
         for (MirrorSpec spec : image.mirrors().values()) {
             long topics = image.topics().values().stream()
                     .filter(topic -> spec.name().equals(topic.mirror()))
                     .count();
-            listings.add(new MirrorListing(
-                    spec.name(),
-                    (int) topics,
-                    spec.sourceClusterId(),
-                    spec.configs().getOrDefault("bootstrap.servers", "")));
+            listings.add(engine.describe(spec.name(), false)
+                    .handle((described, failure) -> new MirrorListing(
+                            spec.name(),
+                            (int) topics,
+                            spec.sourceClusterId(),
+                            spec.configs().getOrDefault("bootstrap.servers", ""),
+                            failure == null ? described.sourceStatus() : Causes.rootMessage(failure)))
+                    .toCompletableFuture());
         }
-        listings.sort(Comparator.comparing(MirrorListing::mirror));
-        return CompletableFuture.completedFuture(PrivateMessages.response(
-                PrivateApi.LIST_CLUSTER_MIRRORS, new ListClusterMirrorsResponse((short) 0, null, listings)));
+        return CompletableFuture.allOf(listings.toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> PrivateMessages.response(
+                        PrivateApi.LIST_CLUSTER_MIRRORS,
+                        new ListClusterMirrorsResponse(
+                                (short) 0,
+                                null,
+                                listings.stream()
+                                        .map(CompletableFuture::join)
+                                        .sorted(Comparator.comparing(MirrorListing::mirror))
+                                        .toList())));
     }
 
     private CompletionStage<ApiMessage> describe(Request request, Session session) {
@@ -231,7 +266,7 @@ public final class MirrorHandler {
         names.sort(null);
         List<CompletableFuture<MirrorDescription>> descriptions = new ArrayList<>();
         for (String name : names) {
-            descriptions.add(engine.describe(name, question.withPartitions())
+            descriptions.add(describeOne(name, question)
                     .exceptionally(failure -> notDescribed(name, failure))
                     .toCompletableFuture());
         }
@@ -254,6 +289,13 @@ public final class MirrorHandler {
                     return new DescribeClusterMirrorsResponse(refused.errorCode(), refused.getMessage(), List.of());
                 })
                 .thenApply(answer -> PrivateMessages.response(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, answer));
+    }
+
+    private CompletionStage<MirrorDescription> describeOne(String name, DescribeClusterMirrorsRequest request) {
+        return request.checkSource()
+                ? engine.checkSource(name).thenCompose(check -> engine.describe(name, request.withPartitions())
+                        .thenApply(described -> described.with(check)))
+                : engine.describe(name, request.withPartitions());
     }
 
     /** Of one partition. */

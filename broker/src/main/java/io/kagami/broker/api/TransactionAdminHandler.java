@@ -11,6 +11,7 @@ import io.kagami.broker.net.UnexpectedErrors;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.log.core.ProducerEntry;
+import io.kagami.mirror.core.RegexShape;
 import io.kagami.protocol.Request;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -99,7 +100,7 @@ final class TransactionAdminHandler {
         Pattern pattern;
         try {
             String wanted = body.transactionalIdPattern();
-            pattern = wanted == null || wanted.isEmpty() ? null : Pattern.compile(wanted);
+            pattern = wanted == null || wanted.isEmpty() ? null : RegexShape.compile(wanted, 0);
         } catch (PatternSyntaxException e) {
             return CompletableFuture.completedFuture(
                     new ListTransactionsResponseData().setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code()));

@@ -1,12 +1,12 @@
 package io.kagami.broker.coordinator;
 
-import io.kagami.protocol.Printable;
 import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.core.group.OffsetMoves;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

@@ -1,6 +1,5 @@
 package io.kagami.broker.coordinator;
 
-import io.kagami.protocol.Printable;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.txn.LostMarkers;
@@ -10,6 +9,7 @@ import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.log.LogView;
 import io.kagami.log.core.ProducerEntry;
+import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.kagami.broker.coordinator;
 
-import io.kagami.protocol.Printable;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.group.ConsumerLimits;
 import io.kagami.broker.core.group.GroupLimits;
@@ -10,6 +9,7 @@ import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.core.group.Outcome;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.time.Clocks;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;

@@ -1,6 +1,5 @@
 package io.kagami.broker.coordinator;
 
-import io.kagami.protocol.Printable;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.txn.LostMarkers.End;
@@ -9,6 +8,7 @@ import io.kagami.broker.core.txn.TxnPhase;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.records.BatchBuilder;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;

@@ -7,9 +7,11 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.RunningMirrors;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.protocol.PrivateApi;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -85,6 +87,7 @@ public final class BrokerMirrors implements AutoCloseable {
             LocalGroups groups,
             Supplier<EngineOptions> options,
             StoreOptions store,
+            MirrorCredentials credentials,
             InstantSource clock,
             MeterRegistry registry,
             BiFunction<String, String, String> configProblem,
@@ -106,6 +109,7 @@ public final class BrokerMirrors implements AutoCloseable {
                 groups,
                 states,
                 options.get(),
+                credentials,
                 clock,
                 registry);
         BrokerMirrors mirrors = new BrokerMirrors(cluster, partitions, states, local, ledger, engine, salvage, options);
@@ -173,8 +177,9 @@ public final class BrokerMirrors implements AutoCloseable {
     }
 
     /** Of the private mirror RPCs, by api key. */
-    public Map<Short, Handler> handlers() {
-        Map<Short, Handler> handlers = new HashMap<>(new MirrorHandler(cluster, engine, states::stopped).handlers());
+    public Map<Short, Handler> handlers(ConfigAdmission admission) {
+        Map<Short, Handler> handlers =
+                new HashMap<>(new MirrorHandler(cluster, engine, admission, states::stopped).handlers());
         handlers.put(PrivateApi.READ_MIRROR_LEDGER.key(), new LedgerHandler(cluster, ledger));
         handlers.putAll(new StateHandler(cluster, states, local).handlers());
         return Map.copyOf(handlers);

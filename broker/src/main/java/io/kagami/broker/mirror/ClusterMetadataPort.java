@@ -1,5 +1,6 @@
 package io.kagami.broker.mirror;
 
+import io.kagami.broker.api.TopicConfigs;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
@@ -219,5 +220,10 @@ final class ClusterMetadataPort implements LocalCluster {
     @Override
     public CompletionStage<Void> pinSource(String mirror, String sourceClusterId) {
         return cluster.pinSource(mirror, sourceClusterId).thenApply(image -> null);
+    }
+
+    @Override
+    public Collection<String> configNames() {
+        return TopicConfigs.names();
     }
 }

@@ -197,7 +197,8 @@ class ChangesOfMirrorTopicsTest {
                     public CompletionStage<Void> beforeGrowth(TopicImage topic, int count) {
                         return CompletableFuture.completedFuture(null);
                     }
-                }));
+                },
+                Admissions.in(directory)));
         handlers.put(ApiTable.PRODUCE, new ProduceHandler(partitions, groups.transactions(), 1 << 20, clock));
         handlers.put(new DeleteRecordsRequestData().apiKey(), new DeleteRecordsHandler(partitions));
         cluster.createMirror("m", Map.of("bootstrap.servers", "there:9092"))

@@ -92,7 +92,8 @@ class LiveConfigsTest {
                                 wanted.containsKey("bad") ? Optional.of("not these: " + together) : Optional.empty(),
                         Map.of()),
                 (topic, partition) -> true,
-                MirroredTopicsStub.NONE);
+                MirroredTopicsStub.NONE,
+                Admissions.in(directory));
     }
 
     @AfterEach
@@ -149,7 +150,7 @@ class LiveConfigsTest {
 
     @Test
     void theConfigurationOfAMirrorIsShownAndChangedLikeThatOfATopic() {
-        assertThat(describe(MIRROR, "m").configs()).hasSameSizeAs(MirrorKey.values());
+        assertThat(describe(MIRROR, "m").configs()).hasSameSizeAs(MirrorKey.allNames());
         assertThat(told(MIRROR, "m", "bootstrap.servers", "fetch.min.bytes"))
                 .containsExactly("bootstrap.servers=a:1 9 [a:1:9, :5]", "fetch.min.bytes=1 5 [1:5]");
         assertThat(alter(MIRROR, "m", "fetch.min.bytes", SET, "7").errorCode()).isZero();

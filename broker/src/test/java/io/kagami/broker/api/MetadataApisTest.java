@@ -101,7 +101,8 @@ class MetadataApisTest {
                         (wanted, together) -> Optional.empty(),
                         Map.of(OffsetsTopic.NAME, new OffsetsTopic(7, 16 << 20).asMade())),
                 (topic, partition) -> !offline.contains(topic + partition),
-                MirroredTopicsStub.NONE);
+                MirroredTopicsStub.NONE,
+                Admissions.in(directory));
     }
 
     private ApiMessage ask(ApiMessage body, int version) {

@@ -117,7 +117,8 @@ class MirrorHandlerTest {
     @BeforeEach
     void start() {
         cluster = RaftCluster.start(directory, 1, null, InstantSource.system(), failure -> {});
-        handlers = new MirrorHandler(cluster, new AgreeableEngine(), topic -> stopped).handlers();
+        handlers = new MirrorHandler(cluster, new AgreeableEngine(), Admissions.in(directory), topic -> stopped)
+                .handlers();
     }
 
     @AfterEach

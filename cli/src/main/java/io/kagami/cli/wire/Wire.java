@@ -167,7 +167,9 @@ public final class Wire implements AutoCloseable {
             if (cause instanceof AnswerLost) {
                 throw new Unanswered("No answer from the cluster at " + address + ": " + reason + ".", cause);
             }
-            String hint = cause instanceof ConnectionClosed && option != null
+            String hint = cause instanceof ConnectionClosed
+                            && option != null
+                            && reason.matches("(?s).*(cannot connect|cannot resolve|refused|timed out).*")
                     ? ". Is a server running there? " + option + " HOST:PORT names another."
                     : "";
             throw new Refused("No answer from the cluster at " + address + ": " + reason + hint, cause);

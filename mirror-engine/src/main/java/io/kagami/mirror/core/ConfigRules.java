@@ -2,11 +2,11 @@ package io.kagami.mirror.core;
 
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /** How the overrides of a topic are brought to what the source has, key by key. What may remove records here waits for an operator. */
@@ -44,13 +44,13 @@ public final class ConfigRules {
     public static List<Change> compare(
             Map<String, String> source,
             Map<String, String> here,
-            Collection<String> exclude,
+            Predicate<String> exclude,
             boolean accepted,
             UnaryOperator<String> defaults,
             BinaryOperator<String> problem) {
         TreeSet<String> keys = new TreeSet<>(source.keySet());
         keys.addAll(here.keySet());
-        keys.removeAll(exclude);
+        keys.removeIf(exclude);
         List<Change> changes = new ArrayList<>();
         for (String key : keys) {
             String wanted = source.get(key);

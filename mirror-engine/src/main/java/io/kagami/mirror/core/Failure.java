@@ -22,6 +22,11 @@ public record Failure(String text, boolean permanent, boolean realign, boolean e
         return new Failure(text, false, true, true);
     }
 
+    /** The cause is on the source and may last long, such as a missing ACL. The partition resumes when it is gone. */
+    public static Failure untilResolved(String text) {
+        return new Failure(text, false, false, true);
+    }
+
     public static Failure permanent(String text) {
         return new Failure(text, true, false, false);
     }

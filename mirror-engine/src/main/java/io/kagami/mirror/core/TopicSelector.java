@@ -13,6 +13,8 @@ public final class TopicSelector {
     public static final String ALL = "all";
     /** Longest pattern accepted; RE2 programs grow with it. */
     public static final int PATTERN_CHARS_MAX = 1000;
+    /** Bounds the memory of one compiled list, in instructions. */
+    private static final int LIST_SIZE_MAX = 1_000_000;
 
     private final List<Pattern> include;
     private final List<Pattern> exclude;
@@ -78,15 +80,27 @@ public final class TopicSelector {
 
     private static List<Pattern> compile(List<String> patterns) {
         List<Pattern> compiled = new ArrayList<>();
+        long size = 0;
         for (String pattern : patterns) {
             if (pattern.length() > PATTERN_CHARS_MAX) {
                 throw new IllegalArgumentException("a pattern of " + pattern.length()
                         + " characters is longer than the " + PATTERN_CHARS_MAX + " allowed");
             }
             try {
-                compiled.add(Pattern.compile(pattern.equals(ALL) ? ".*" : pattern));
+                // Group names may contain line breaks.
+                compiled.add(RegexShape.compile(pattern.equals(ALL) ? ".*" : pattern, Pattern.DOTALL));
+                size += RegexShape.size(pattern);
+                if (size > LIST_SIZE_MAX) {
+                    throw new IllegalArgumentException(
+                            "has too many patterns; replace names by patterns that match several");
+                }
             } catch (PatternSyntaxException e) {
-                throw new IllegalArgumentException("bad pattern \"" + pattern + "\": " + e.getMessage(), e);
+                throw new IllegalArgumentException(
+                        "bad pattern \"" + pattern + "\": " + e.getMessage()
+                                + PatternAdvice.globAsRegex(pattern)
+                                        .map(meant -> "; did you mean " + meant + "?")
+                                        .orElse(""),
+                        e);
             }
         }
         return List.copyOf(compiled);

@@ -3,6 +3,7 @@ package io.kagami.mirror.ports;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -50,6 +51,11 @@ public interface LocalCluster {
     /** Null, or why a topic here can't have this override (unknown key, bad value). */
     default String configProblem(String key, String value) {
         return null;
+    }
+
+    /** The names of all topic configs. */
+    default Collection<String> configNames() {
+        return List.of();
     }
 
     /** Value of a topic key without an override; null when there is no such key. */

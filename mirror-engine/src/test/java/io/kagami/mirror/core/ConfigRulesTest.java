@@ -19,7 +19,7 @@ class ConfigRulesTest {
         return ConfigRules.compare(
                 source,
                 here,
-                Set.of("min.insync.replicas"),
+                Set.of("min.insync.replicas")::contains,
                 accepted,
                 DEFAULTS::get,
                 (key, value) -> DEFAULTS.containsKey(key) ? null : "there is no such key");

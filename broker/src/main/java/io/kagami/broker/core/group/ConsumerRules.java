@@ -15,6 +15,7 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.TargetStamp;
 import io.kagami.broker.core.group.assign.Assignor;
 import io.kagami.broker.core.group.assign.Assignor.Subscriber;
 import io.kagami.log.core.Pause;
+import io.kagami.mirror.core.RegexShape;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -136,7 +137,7 @@ final class ConsumerRules {
 
     private static Pattern compiled(String regex) {
         try {
-            return Pattern.compile(regex);
+            return RegexShape.compile(regex, 0);
         } catch (PatternSyntaxException e) {
             throw new GroupRefusal(
                     Errors.INVALID_REGULAR_EXPRESSION, "The regular expression is not valid: " + e.getMessage());

@@ -1,0 +1,81 @@
+package io.kagami.cli;
+
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.PatternMatch;
+import io.kagami.protocol.MirrorMessages.SourceCheck;
+import io.kagami.protocol.Printable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** What a mirror finds on its source right after it was created or altered: the connection, and what each pattern matches. */
+record SourceReport(String status, List<PatternMatch> matches, List<String> warnings) {
+    /** The change is stored already, so a failed check is a warning. */
+    static SourceReport of(Wire wire, String mirror) {
+        MirrorDescription described;
+        try {
+            described = MirrorsCommand.described(
+                            wire, new DescribeClusterMirrorsRequest(List.of(mirror), false, null, List.of(), true))
+                    .get(0);
+        } catch (Refused e) {
+            return new SourceReport(
+                    null, List.of(), List.of(e.getMessage() + " The source and the filters were not checked."));
+        }
+        SourceCheck check = Objects.requireNonNullElse(described.check(), new SourceCheck(List.of(), List.of()));
+        List<String> warnings = new ArrayList<>();
+        String status = described.sourceStatus();
+        if (status.startsWith(MirrorRows.CONNECTED + "; ")) {
+            warnings.add(status);
+        } else if (!status.equals(MirrorRows.CONNECTED)) {
+            warnings.add((status.equals("connecting")
+                            ? "timed out waiting for " + described.sourceBootstrapServers()
+                                    + "; check the addresses and firewalls"
+                            : status)
+                    + ". The mirror keeps retrying. To change it: kagami configs --alter --entity-type cluster-mirrors --entity-name "
+                    + mirror + " --add-config-file FILE");
+        }
+        warnings.addAll(check.warnings());
+        return new SourceReport(status, check.matches(), warnings);
+    }
+
+    void print(Screen screen, boolean json) {
+        if (!json) {
+            matches.forEach(match -> screen.out().println("  " + Printable.text(line(match))));
+        }
+        warnings.forEach(warning -> screen.err().println("Warning: " + Printable.text(warning)));
+    }
+
+    private static String line(PatternMatch match) {
+        int more = match.count() - match.examples().size();
+        return match.key() + ": " + match.pattern() + " matches "
+                + (match.count() == 0
+                        ? "nothing"
+                        : String.join(", ", match.examples()) + (more > 0 ? " and " + more + " more" : ""));
+    }
+
+    /** @param earlier warnings of the change itself */
+    void addTo(Map<String, Object> json, List<String> earlier) {
+        json.put("warnings", Stream.concat(earlier.stream(), warnings.stream()).toList());
+        json.put("sourceStatus", status);
+        json.put(
+                "patterns",
+                matches.stream()
+                        .map(match -> new TreeMap<>(Map.of(
+                                "key",
+                                match.key(),
+                                "pattern",
+                                match.pattern(),
+                                "count",
+                                match.count(),
+                                "examples",
+                                match.examples())))
+                        .toList());
+    }
+}

@@ -1,0 +1,46 @@
+package io.kagami.mirror.core;
+
+import io.kagami.protocol.Printable;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Finds filter patterns that are valid but probably do not mean what their author intended. */
+public final class PatternAdvice {
+    /** A star at the start, or after a literal character of a name. */
+    private static final Pattern GLOB_STAR = Pattern.compile("(^|(?<!\\\\)[\\w-]|\\\\[.-])\\*");
+
+    private PatternAdvice() {}
+
+    /** The regular expression that was probably meant, if the pattern looks like a shell glob. */
+    public static Optional<String> globAsRegex(String pattern) {
+        String regex = GLOB_STAR.matcher(pattern).replaceAll("$1.*");
+        return regex.equals(pattern) ? Optional.empty() : Optional.of(regex);
+    }
+
+    /** An error for a valid pattern that no topic name could match. */
+    public static Optional<String> topicError(String pattern) {
+        return RegexShape.whyNoTopicMatches(pattern)
+                .map(why -> "has the pattern " + pattern + ", but " + why
+                        + "; write patterns without quotes or trailing comments, and separate them with commas");
+    }
+
+    /**
+     * A warning about a pattern that matches nothing or looks like a glob.
+     *
+     * @param subject what the pattern selects, such as "topic of the source"
+     */
+    public static Optional<String> warning(String key, String pattern, boolean matchesNothing, String subject) {
+        Optional<String> meant = globAsRegex(pattern);
+        if (!matchesNothing && meant.isEmpty()) {
+            return Optional.empty();
+        }
+        String finding =
+                matchesNothing ? "matches no " + subject : "looks like a glob, but is read as a regular expression";
+        String advice = meant.map(regex -> "; did you mean " + regex + "?")
+                .orElse(
+                        pattern.startsWith("\"") || pattern.startsWith("'")
+                                ? "; its quotes are part of the pattern"
+                                : "");
+        return Optional.of(Printable.text(key + ": " + pattern + " " + finding + advice));
+    }
+}

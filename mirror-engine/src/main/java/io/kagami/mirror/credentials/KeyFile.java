@@ -1,0 +1,99 @@
+package io.kagami.mirror.credentials;
+
+import io.kagami.protocol.security.SecurityFault;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.SecureRandom;
+import java.util.Base64;
+import java.util.List;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.SecretKeySpec;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The file {@code mirror.secrets.key.file}: one Base64 AES-256 key per line. It is read at each use, so a restored file needs no restart. */
+final class KeyFile {
+    private static final Logger LOG = LoggerFactory.getLogger(KeyFile.class);
+    private static final int KEY_BYTES = 32;
+
+    private final Path path;
+
+    KeyFile(Path path) {
+        this.path = path.toAbsolutePath();
+    }
+
+    /** All keys; never empty. */
+    List<SecretKey> keys() {
+        List<String> lines;
+        try {
+            lines = Files.readAllLines(path, StandardCharsets.ISO_8859_1).stream()
+                    .map(String::strip)
+                    .filter(line -> !line.isEmpty())
+                    .toList();
+        } catch (NoSuchFileException e) {
+            throw fault("is missing; restore it, or set this mirror's secrets again");
+        } catch (IOException e) {
+            throw fault("cannot be read (" + e + "); check its owner and permissions");
+        }
+        if (lines.isEmpty() || !lines.stream().allMatch(line -> line.matches("[A-Za-z0-9+/]{43}="))) {
+            throw fault("is damaged: each line must be " + KEY_BYTES + " bytes in Base64; restore it");
+        }
+        return lines.stream()
+                .<SecretKey>map(line -> new SecretKeySpec(Base64.getDecoder().decode(line), "AES"))
+                .toList();
+    }
+
+    /** The key for new secrets. A missing file is created, and is durable when this returns. */
+    synchronized SecretKey encryptionKey() {
+        if (!Files.exists(path)) {
+            try {
+                create();
+            } catch (IOException | UnsupportedOperationException e) {
+                throw fault("cannot be created (" + e + "); choose a path that the broker can write");
+            }
+        }
+        return keys().get(0);
+    }
+
+    private void create() throws IOException {
+        byte[] key = new byte[KEY_BYTES];
+        new SecureRandom().nextBytes(key);
+        Path directory = path.getParent();
+        if (!Files.isDirectory(directory)) {
+            Files.createDirectories(directory);
+        }
+        Path temporary = Files.createTempFile(
+                directory,
+                path.getFileName().toString(),
+                ".tmp",
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        try {
+            Files.writeString(
+                    temporary,
+                    Base64.getEncoder().encodeToString(key) + "\n",
+                    StandardOpenOption.WRITE,
+                    StandardOpenOption.SYNC);
+            // Unlike a rename, a link never replaces a key that another node has just created.
+            Files.createLink(path, temporary);
+            LOG.atInfo().addKeyValue("file", path).log("Created the key that encrypts mirror credentials; back it up");
+        } catch (FileAlreadyExistsException e) {
+            LOG.atInfo().addKeyValue("file", path).log("Another process has created the key file");
+        } finally {
+            Files.delete(temporary);
+        }
+        try (FileChannel channel = FileChannel.open(directory)) {
+            channel.force(true);
+        }
+    }
+
+    SecurityFault fault(String text) {
+        return new SecurityFault("the key file " + path + " (mirror.secrets.key.file) " + text);
+    }
+}

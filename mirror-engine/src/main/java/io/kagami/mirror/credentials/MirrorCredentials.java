@@ -1,0 +1,121 @@
+package io.kagami.mirror.credentials;
+
+import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.security.SecurityKeys;
+import io.kagami.protocol.security.SecurityPolicy;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import javax.crypto.AEADBadTagException;
+import javax.crypto.Cipher;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.GCMParameterSpec;
+
+/**
+ * Encrypts the secrets of mirror configurations, and turns stored configurations into client security. A stored secret is {@code aes-gcm:} and the
+ * Base64 of nonce, ciphertext and tag. The mirror name and config key are authenticated with it, so it cannot be copied to another mirror.
+ */
+public final class MirrorCredentials {
+    private static final String PREFIX = "aes-gcm:";
+    private static final int NONCE_BYTES = 12;
+    private static final int TAG_BYTES = 16;
+
+    private final KeyFile keyFile;
+    private final SecurityPolicy policy;
+
+    public MirrorCredentials(SecurityPolicy.AllowList allowed, List<Path> pluginPath) {
+        this.keyFile = new KeyFile(allowed.keyFile());
+        this.policy = SecurityPolicy.restricted(allowed, pluginPath);
+    }
+
+    /** Whether a stored value is a secret. */
+    public static boolean isEncrypted(String key, String stored) {
+        return stored != null
+                && stored.startsWith(PREFIX)
+                && (SecurityKeys.STORE_LOCATIONS.contains(key) || SecurityKeys.isSecret(key, stored));
+    }
+
+    /** Validates a configuration in clear text against the broker's policy, and returns a warning about it. May read files. */
+    public Optional<String> validate(Map<String, String> configs) {
+        return ClientSecurity.of(configs, policy).warning();
+    }
+
+    /** Does not block or throw: problems with the key or the stores fail each connection attempt until they are fixed. */
+    public ClientSecurity security(String mirror, Map<String, String> stored) {
+        return stored.isEmpty()
+                ? ClientSecurity.PLAINTEXT
+                : ClientSecurity.deferred(() -> decrypt(mirror, stored), policy);
+    }
+
+    /** A copy with the secrets encrypted; null values stay. */
+    public Map<String, String> encrypt(String mirror, Map<String, String> configs) {
+        Map<String, String> stored = new HashMap<>(configs);
+        stored.replaceAll((key, value) -> value != null && !value.isBlank() && SecurityKeys.isSecret(key, value)
+                ? encrypt(mirror, key, value)
+                : value);
+        return stored;
+    }
+
+    private String encrypt(String mirror, String key, String value) {
+        byte[] nonce = new byte[NONCE_BYTES];
+        new SecureRandom().nextBytes(nonce);
+        try {
+            byte[] encrypted = cipher(Cipher.ENCRYPT_MODE, keyFile.encryptionKey(), nonce, mirror, key)
+                    .doFinal(value.getBytes(StandardCharsets.UTF_8));
+            return PREFIX
+                    + Base64.getEncoder()
+                            .encodeToString(ByteBuffer.allocate(NONCE_BYTES + encrypted.length)
+                                    .put(nonce)
+                                    .put(encrypted)
+                                    .array());
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JVM cannot encrypt with AES-GCM", e);
+        }
+    }
+
+    /** A copy with the secrets in clear text. */
+    public Map<String, String> decrypt(String mirror, Map<String, String> stored) {
+        Map<String, String> configs = new HashMap<>(stored);
+        configs.replaceAll(
+                (key, value) -> !isEncrypted(key, value)
+                        ? value
+                        : keyFile.keys().stream()
+                                .flatMap(secret -> decrypt(secret, mirror, key, value).stream())
+                                .findFirst()
+                                .orElseThrow(
+                                        () -> keyFile.fault(
+                                                "does not have the key of the stored " + key
+                                                        + "; add the original key to it as a further line, or set this mirror's secrets again")));
+        return configs;
+    }
+
+    /** Empty if the value was not encrypted with this key for this mirror. */
+    private static Optional<String> decrypt(SecretKey secret, String mirror, String key, String value) {
+        byte[] bytes = Base64.getDecoder().decode(value.substring(PREFIX.length()));
+        try {
+            return Optional.of(new String(
+                    cipher(Cipher.DECRYPT_MODE, secret, bytes, mirror, key)
+                            .doFinal(bytes, NONCE_BYTES, bytes.length - NONCE_BYTES),
+                    StandardCharsets.UTF_8));
+        } catch (AEADBadTagException e) {
+            return Optional.empty();
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JVM cannot decrypt with AES-GCM", e);
+        }
+    }
+
+    private static Cipher cipher(int mode, SecretKey secret, byte[] nonce, String mirror, String key)
+            throws GeneralSecurityException {
+        Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+        cipher.init(mode, secret, new GCMParameterSpec(TAG_BYTES * Byte.SIZE, nonce, 0, NONCE_BYTES));
+        cipher.updateAAD((mirror + "\n" + key).getBytes(StandardCharsets.UTF_8));
+        return cipher;
+    }
+}

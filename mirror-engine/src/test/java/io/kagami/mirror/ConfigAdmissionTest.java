@@ -1,0 +1,170 @@
+package io.kagami.mirror;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.security.SecurityPolicy;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ConfigAdmissionTest {
+    private static final String SECRET = "canary-4711";
+    private static final String JAAS = "sasl.jaas.config";
+    private static final String SCRAM =
+            "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"u\" password=\"" + SECRET
+                    + "\";";
+    private static final String OAUTH = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required ";
+    private static final String KERBEROS = "com.sun.security.auth.module.Krb5LoginModule";
+    private static final String TOKEN_URL = "sasl.oauthbearer.token.endpoint.url";
+
+    @TempDir
+    Path directory;
+
+    private Path keyFile;
+    private MirrorCredentials credentials;
+    private ConfigAdmission admission;
+    private Map<String, String> stored;
+
+    @BeforeEach
+    void createMirror() throws IOException {
+        Path allowed = Files.createDirectory(directory.resolve("allowed"));
+        Files.createSymbolicLink(allowed.resolve("link"), Files.writeString(directory.resolve("private"), SECRET));
+        keyFile = allowed.resolve("key");
+        credentials = new MirrorCredentials(
+                new SecurityPolicy.AllowList(
+                        List.of(allowed), keyFile, List.of("http://127.0.0.1:1/token"), List.of(KERBEROS), List.of()),
+                List.of());
+        admission = new ConfigAdmission(credentials);
+        stored = admission
+                .admit(
+                        "m",
+                        Map.of(),
+                        Map.of(
+                                "bootstrap.servers",
+                                "SASL_SSL://127.0.0.1:1",
+                                "security.protocol",
+                                "sasl_ssl",
+                                "sasl.mechanism",
+                                "SCRAM-SHA-512",
+                                JAAS,
+                                SCRAM),
+                        false)
+                .changes();
+    }
+
+    private ConfigAdmission.Admitted alter(Map<String, String> changes) {
+        return admission.admit("m", stored, changes, false);
+    }
+
+    @Test
+    void secretsAreEncryptedForOneMirrorWithAPrivateKey() throws IOException {
+        assertThat(stored.toString()).doesNotContain(SECRET);
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(keyFile)))
+                .isEqualTo("rw-------");
+        assertThat(credentials.decrypt("m", stored)).containsEntry(JAAS, SCRAM);
+        assertThatThrownBy(() -> credentials.decrypt("other", stored)).hasMessageContaining("does not have the key");
+        assertThatThrownBy(() -> alter(Map.of("bootstrap.servers", "127.0.0.1:2", JAAS, stored.get(JAAS))))
+                .hasMessageContaining("malformed");
+    }
+
+    @Test
+    void aMissingKeyFailsConnectionsUntilItIsRestored() throws IOException {
+        String key = Files.readString(keyFile);
+        Files.delete(keyFile);
+        ClientSecurity security = credentials.security("m", stored);
+        assertThatThrownBy(security::prepare).hasMessageContaining(keyFile + " (mirror.secrets.key.file) is missing");
+        assertThat(alter(Map.of("topics.include", "a")).changes()).containsOnlyKeys("topics.include");
+        admission.admit("m", stored, Map.of(JAAS, SCRAM), true);
+        assertThat(keyFile).doesNotExist();
+
+        Map<String, String> again = alter(Map.of(JAAS, SCRAM)).changes();
+        Files.writeString(keyFile, key, StandardOpenOption.APPEND);
+        assertThat(security.prepare().usesSasl()).isTrue();
+        assertThat(credentials.decrypt("m", again)).containsEntry(JAAS, SCRAM);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "bootstrap.servers, 127.0.0.1:2",
+        "security.protocol, SASL_PLAINTEXT",
+        "sasl.mechanism, plain",
+        TOKEN_URL + ", http://127.0.0.1:1/token"
+    })
+    void redirectingSecretsRequiresThemAgain(String key, String value) {
+        assertThatThrownBy(() -> alter(Map.of(key, value))).hasMessageContainingAll(key, "secrets again", JAAS);
+        assertThat(alter(Map.of(key, value, JAAS, SCRAM)).changes()).containsEntry(key, value);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "ssl.truststore.location | DIR/private | mirror.allowed.paths",
+                "ssl.keystore.location | DIR/allowed/../private | mirror.allowed.paths",
+                "ssl.keystore.location | base64:AAAA | ssl.keystore.password",
+                "ssl.truststore.location | base64:AAAA | not a JKS",
+                TOKEN_URL + "| file:DIR/allowed/link | mirror.allowed.paths",
+                TOKEN_URL + "| file:DIR/allowed/key | mirror.allowed.paths",
+                TOKEN_URL + "| file:DIR/allowed/%2e%2e/private | without escapes",
+                TOKEN_URL + "| http://127.0.0.1:2/ | mirror.sasl.allowed.urls",
+                "sasl.oauthbearer.assertion.file | DIR/private | mirror.allowed.paths",
+                "sasl.login.class | java.lang.Thread | mirror.sasl.allowed.classes",
+                "ssl.engine.factory.class | java.lang.Thread | mirror.sasl.allowed.classes",
+                "security.providers | java.lang.Thread | security.providers",
+                "sasl.kerberos.kinit.cmd | DIR/private | runs no programs",
+                "ssl.key.password | ${env:HOME} | config provider",
+                "ssl.cipher.suites | NONE | ssl.cipher.suites",
+                "ssl.enabled.protocols | TLSv1 | older versions",
+                "sasl.mechanism | SCRAM | does not fit",
+                "bootstrap.servers | u:" + SECRET + "@127.0.0.1:1 | credentials belong",
+                "topics.exclude | pii-.* # note | a space or #",
+                "topic.properties.exclude | * | did you mean .*?",
+                JAAS + "| com.sun.security.auth.module.UnixLoginModule required; | mirror.sasl.allowed.classes",
+                JAAS + "|" + OAUTH + "password=a " + SECRET + "; | malformed",
+                JAAS + "| 1 required; | malformed",
+                JAAS + "|" + OAUTH + "ssl.keystore.location=\"DIR/private\"; | mirror.allowed.paths",
+                JAAS + "|" + OAUTH + "ssl.engine.factory.class=\"java.lang.Thread\"; | mirror.sasl.allowed.classes",
+                JAAS + "|" + OAUTH + "config.providers=\"file\"; | not supported",
+                JAAS + "|" + KERBEROS + " required useKeyTab=true keyTab=\"DIR/private\"; | mirror.allowed.paths",
+                JAAS + "|" + KERBEROS + " required useTicketCache=true; | without ticketCache"
+            })
+    void anUnsafeOrUnusableValueIsRefusedWithoutQuotingSecrets(String key, String value, String message) {
+        assertThatThrownBy(() -> alter(Map.of(key, value.replace("DIR", directory.toString()))))
+                .isInstanceOf(Refused.class)
+                .hasMessageContaining(message)
+                .hasMessageNotContaining(SECRET);
+    }
+
+    @Test
+    void unusedKeysAreDroppedWithOneWarningAndUnknownOnesCannotBeDeleted() {
+        ConfigAdmission.Admitted admitted = alter(Map.of("group.id", "g", "acks", "all"));
+        assertThat(admitted.changes()).isEmpty();
+        assertThat(admitted.warnings()).singleElement().asString().contains("group.id", "acks");
+        assertThatThrownBy(() -> alter(Collections.singletonMap("nope", null))).hasMessageContaining("nope");
+    }
+
+    @Test
+    void aChangeStartsOnlyAfterTheOneBeforeItEvenIfThatFails() {
+        CompletableFuture<Void> first = new CompletableFuture<>();
+        admission.inOrder(() -> first);
+        CompletableFuture<Boolean> second = admission.inOrder(() -> CompletableFuture.completedFuture(first.isDone()));
+        assertThat(second).isNotDone();
+        first.completeExceptionally(new IllegalStateException());
+        assertThat(second.join()).isTrue();
+    }
+}
