@@ -6,6 +6,7 @@ import io.kagami.broker.core.group.OffsetMoves;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

@@ -9,6 +9,7 @@ import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.log.LogView;
 import io.kagami.log.core.ProducerEntry;
+import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

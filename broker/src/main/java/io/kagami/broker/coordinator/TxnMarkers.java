@@ -8,6 +8,7 @@ import io.kagami.broker.core.txn.TxnPhase;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.records.BatchBuilder;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
