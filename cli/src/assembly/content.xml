@@ -6,7 +6,7 @@
     <fileSet><directory>conf</directory><outputDirectory>conf</outputDirectory></fileSet>
     <fileSet>
       <directory>${project.basedir}/..</directory><outputDirectory>/</outputDirectory>
-      <includes><include>LICENSE</include></includes>
+      <includes><include>LICENSE</include><include>README.md</include><include>docs/**</include></includes>
     </fileSet>
   </fileSets>
   <dependencySets>

@@ -4,7 +4,7 @@ import io.kagami.protocol.Printable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The parser of bootstrap addresses: {@code host:port} or {@code [v6 address]:port}. As in Kafka, a scheme before it is ignored. */
+/** The parser of bootstrap addresses: {@code host:port} or {@code [v6 address]:port}. As in Kafka, a listener name such as {@code SSL://} before it is ignored. */
 public final class HostPort {
     private static final Pattern ADDRESS =
             Pattern.compile("(?:[\\w.%-]+://)?(?:([\\w.%-]{1,255})|\\[([\\w.%:-]{1,255})]):\\+?0*(\\d{1,5})");
@@ -21,7 +21,7 @@ public final class HostPort {
     public static Node parse(String server, int id) {
         String text = server.strip();
         Matcher address = ADDRESS.matcher(text);
-        if (address.matches()) {
+        if (address.matches() && !text.matches("https?://.*")) {
             String host = address.group(1) != null ? address.group(1) : address.group(2);
             int port = Integer.parseInt(address.group(3));
             if (usable(host, port)) {

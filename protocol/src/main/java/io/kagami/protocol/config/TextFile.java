@@ -23,7 +23,7 @@ final class TextFile {
         try (InputStream in = Files.newInputStream(file)) {
             bytes = in.readNBytes(BYTES_MAX + 1);
         } catch (NoSuchFileException e) {
-            throw new InvalidConfig(subject + " does not exist", e);
+            throw new InvalidConfig(subject + " does not exist (no such file)", e);
         } catch (AccessDeniedException e) {
             throw new InvalidConfig(subject + " cannot be read: permission denied", e);
         } catch (IOException e) {

@@ -255,6 +255,7 @@ class NettyClusterClientTest {
 
     @Test
     void bootstrapServersAreHostAndPort() {
+        assertThat(HostPort.parse("SASL_SSL://a:1", -1)).isEqualTo(new Node(-1, "a", 1));
         assertThat(HostPort.parse(" a.b:1 ", -1)).isEqualTo(new Node(-1, "a.b", 1));
         assertThat(HostPort.parse("[::1]:9092", -1)).isEqualTo(new Node(-1, "::1", 9092));
         for (String bad : List.of("", "a", "a:", ":1", "a:0", "a:65536", "a:b", "::1:9092", " :9092", "http://a:1")) {

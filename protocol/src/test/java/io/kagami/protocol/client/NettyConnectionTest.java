@@ -339,10 +339,10 @@ class NettyConnectionTest {
         gone.close();
         assertThat(failure(NettyConnection.connect(options(1_000, 5_000), node, group)))
                 .isInstanceOf(ConnectionClosed.class)
-                .hasMessage("no connection to " + node + ": cannot connect: connection refused");
+                .hasMessageStartingWith("no connection to " + node + ": cannot connect: connection refused; check");
         assertThat(failure(NettyConnection.connect(
                         options(1_000, 10_000), new Node(-1, "no-such-host.invalid", 9092), group)))
-                .hasMessage(
+                .hasMessageStartingWith(
                         "no connection to no-such-host.invalid:9092: cannot resolve no-such-host.invalid: the name is not known");
         try (FakeBroker silent = FakeBroker.raw(group, (ctx, frame) -> {})) {
             assertThat(failure(NettyConnection.connect(options(60_000, 300), silent.node(1), group)))
