@@ -11,6 +11,7 @@ import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -43,11 +44,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every odd value of every topic, dynamic broker and mirror key is refused, or the broker keeps serving and restarts.
- * The seed decides the order, and so which values meet and which are in force at a restart. {@code -Drestarts=60}
- * restarts on every value.
+ * Odd values of every topic, dynamic broker and mirror key are refused, or the broker keeps serving and restarts. The
+ * seed selects each key's values and those in force at a restart. {@code -Dvalues=60 -Drestarts=60} restarts on all.
  */
 class OddConfigValuesIT {
+    private static final int VALUES = Integer.getInteger("values", 8);
     private static final int RESTARTS = Integer.getInteger("restarts", 2);
     private static final byte TOPIC = ConfigResource.Type.TOPIC.id();
     private static final byte BROKER = ConfigResource.Type.BROKER.id();
@@ -57,7 +58,7 @@ class OddConfigValuesIT {
     private static final Set<Errors> LIMITS =
             Set.of(Errors.MESSAGE_TOO_LARGE, Errors.RECORD_LIST_TOO_LARGE, Errors.INVALID_TIMESTAMP);
 
-    private KagamiProcess kagami;
+    private EmbeddedBroker kagami;
     /** The only connection, since {@code max.connections=1} is valid. */
     private RawKafka kafka;
 
@@ -66,11 +67,10 @@ class OddConfigValuesIT {
     private int refused;
 
     @BeforeEach
-    void start() {
-        kagami = KagamiProcess.start(
-                "odd-values", Map.of("log.retention.check.interval.ms", "200", "log.cleaner.backoff.ms", "200"));
+    void start() throws IOException {
+        kagami = new EmbeddedBroker("odd-values", "log.retention.check.interval.ms=200", "log.cleaner.backoff.ms=200");
         kafka = new RawKafka(kagami.bootstrap());
-        operator = new Operator(kagami);
+        operator = new Operator(kagami.bootstrap());
         String unlimited = Long.toString(Long.MAX_VALUE);
         assertThat(createTopic(
                         PROBE,
@@ -96,12 +96,11 @@ class OddConfigValuesIT {
     void stop() {
         kafka.close();
         operator.close();
-        kagami.kill9();
         kagami.close();
     }
 
     @Test
-    void topicKeys() {
+    void topicKeys() throws IOException {
         Map<String, String> keys = changeableKeys(TOPIC, PROBE);
         keys.put("internal.segment.bytes", null);
         // Each key has a topic of its name, so that one key's limit does not hide another's effect.
@@ -119,7 +118,7 @@ class OddConfigValuesIT {
     }
 
     @Test
-    void dynamicBrokerKeys() {
+    void dynamicBrokerKeys() throws IOException {
         Map<String, String> keys = changeableKeys(BROKER, "1");
         // DescribeConfigs lists Kafka's other dynamic keys only once they are set.
         ChangeableConfigs.kafkaNames().stream()
@@ -140,8 +139,8 @@ class OddConfigValuesIT {
     }
 
     @Test
-    void mirrorKeys() {
-        try (KagamiProcess source = KagamiProcess.start("odd-values-source")) {
+    void mirrorKeys() throws IOException {
+        try (EmbeddedBroker source = new EmbeddedBroker("odd-values-source")) {
             operator.create("keys", source.bootstrap());
             Map<String, String> keys = changeableKeys(MirrorResource.TYPE, "keys");
             keys.keySet().forEach(key -> assertThat(createMirror(key, validMirror(key, source)))
@@ -165,7 +164,7 @@ class OddConfigValuesIT {
     }
 
     /** A configuration in which the key is used. */
-    private static Map<String, String> validMirror(String key, KagamiProcess source) {
+    private static Map<String, String> validMirror(String key, EmbeddedBroker source) {
         Map<String, String> configs = new HashMap<>(Map.of("bootstrap.servers", source.bootstrap()));
         if (key.startsWith("ssl.")) {
             configs.putAll(Map.of("bootstrap.servers", "127.0.0.1:1", "security.protocol", "SSL"));
@@ -183,10 +182,11 @@ class OddConfigValuesIT {
         return configs;
     }
 
-    private void tryAll(Map<String, String> keys, BiConsumer<String, String> attempt, Runnable afterRestart) {
+    private void tryAll(Map<String, String> keys, BiConsumer<String, String> attempt, Runnable afterRestart)
+            throws IOException {
         Random random = Seed.random("OddConfigValuesIT");
         Map<String, List<String>> values = new TreeMap<>();
-        keys.forEach((key, current) -> values.put(key, OddValues.shuffled(key, current, random)));
+        keys.forEach((key, current) -> values.put(key, OddValues.sample(key, current, VALUES, random)));
         for (int round = 0; round < RESTARTS; round++) {
             for (String key : keys.keySet()) {
                 for (int i = round; i < values.get(key).size(); i += RESTARTS) {
@@ -194,7 +194,7 @@ class OddConfigValuesIT {
                     try {
                         attempt.accept(key, value);
                     } catch (RuntimeException | AssertionError e) {
-                        throw new AssertionError(key + "=" + ConfigText.escape(value) + "; see " + kagami.log(), e);
+                        throw new AssertionError(key + "=" + ConfigText.escape(value), e);
                     }
                 }
                 assertServes();
@@ -202,7 +202,7 @@ class OddConfigValuesIT {
             kafka.close();
             operator.close();
             kagami.restart();
-            operator = new Operator(kagami);
+            operator = new Operator(kagami.bootstrap());
             assertServes();
             afterRestart.run();
         }

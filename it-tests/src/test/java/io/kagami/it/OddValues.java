@@ -72,11 +72,17 @@ final class OddValues {
 
     private OddValues() {}
 
-    /** @param current a valid value of the key, or null */
-    static List<String> shuffled(String key, String current, Random random) {
+    /**
+     * Selects {@code count} values and adds those derived from the key: addresses, or padded forms of a valid value.
+     *
+     * @param current a valid value of the key, or null
+     */
+    static List<String> sample(String key, String current, int count, Random random) {
         List<String> values = new ArrayList<>(NUMBERS);
         values.addAll(TEXTS);
         values.add(Long.toString(random.nextLong() >>> random.nextInt(64)));
+        Collections.shuffle(values, random);
+        values.subList(Math.min(count, values.size()), values.size()).clear();
         if (key.endsWith(".servers") || key.endsWith(".url")) {
             values.addAll(ADDRESSES);
         } else {

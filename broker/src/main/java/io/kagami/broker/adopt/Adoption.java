@@ -104,7 +104,8 @@ public final class Adoption {
 
     /** A broker started with Kafka's own server file would find no topics there and treat every log as a stray. */
     public static void refuseKafkaMetadata(Path metadataDir) {
-        if (Files.isDirectory(metadataDir.resolve(KafkaMetadataReader.DIRECTORY)) && !ClusterReader.isMetadata(metadataDir)) {
+        if (Files.isDirectory(metadataDir.resolve(KafkaMetadataReader.DIRECTORY))
+                && !ClusterReader.isMetadata(metadataDir)) {
             throw new AdoptionFailed(
                     metadataDir + " holds the metadata log of an Apache Kafka node. Set metadata.log.dir"
                             + " and log.dirs to new directories; kagami storage adopt imports Kafka's data");
