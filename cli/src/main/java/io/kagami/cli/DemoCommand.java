@@ -2,6 +2,7 @@ package io.kagami.cli;
 
 import io.kagami.cli.demo.Demo;
 import io.kagami.cli.demo.DemoFailed;
+import io.kagami.cli.demo.SourceSecurity;
 import io.kagami.cli.view.Screen;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,6 +36,12 @@ final class DemoCommand implements Callable<Integer> {
             description = "Mirror this cluster of yours instead; nothing is written to it.")
     private String source;
 
+    @Option(
+            names = {"--command-config", "--source-config"},
+            paramLabel = "FILE",
+            description = "With --source: Kafka client properties with the TLS and SASL settings of that cluster.")
+    private Path commandConfig;
+
     @Option(names = "--once", description = "End after the check: exit code 0 only if all is identical.")
     private boolean once;
 
@@ -63,9 +70,13 @@ final class DemoCommand implements Callable<Integer> {
         if (home == null) {
             throw new DemoFailed("The demo is started by bin/kagami, which knows where the server is");
         }
+        SourceSecurity security = new SourceSecurity(StoreUpload.inline(
+                ClientConfig.read(commandConfig, screen.err()).values()));
+        screen.err().flush();
         Path data = directory();
         String command = System.getProperty("kagami.command", "kagami");
-        Demo demo = new Demo(new Demo.Plan(source, data, Path.of(home), command, !once), screen);
+        Demo demo =
+                new Demo(new Demo.Plan(source, commandConfig, security, data, Path.of(home), command, !once), screen);
         Ending ending = new Ending(demo, data);
         Runtime.getRuntime().addShutdownHook(new Thread(ending::onSignal, "end-demo"));
         try {
@@ -102,6 +113,9 @@ final class DemoCommand implements Callable<Integer> {
 
     private void checkSource() {
         if (source == null) {
+            if (commandConfig != null) {
+                throw new ParameterException(spec.commandLine(), "--command-config needs --source HOST:PORT");
+            }
             return;
         }
         try {

@@ -11,6 +11,7 @@ import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.NettyClusterClient;
+import io.kagami.protocol.security.ClientSecurity;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,12 +46,20 @@ public final class Demo implements AutoCloseable {
 
     /**
      * @param source host:port of the user's own cluster, or null to start one
+     * @param commandConfig the file that {@code security} was read from, or null
      * @param dir where data and logs go; exists
      * @param home the distribution that the server is started from
      * @param command how the user called this program, for the commands to try next
      * @param stays whether both stay up after the check, so that there is something to try
      */
-    public record Plan(String source, Path dir, Path home, String command, boolean stays) {}
+    public record Plan(
+            String source,
+            Path commandConfig,
+            SourceSecurity security,
+            Path dir,
+            Path home,
+            String command,
+            boolean stays) {}
 
     private final Plan plan;
     private final Screen screen;
@@ -139,7 +148,8 @@ public final class Demo implements AutoCloseable {
 
     private void startKagami() {
         steps.begin("starting Kagami");
-        kagami = KagamiChild.start(plan.home(), plan.dir().resolve("kagami"));
+        kagami = KagamiChild.start(
+                plan.home(), plan.dir().resolve("kagami"), plan.security().brokerConfig());
         steps.done("Kagami runs at " + kagami.bootstrap());
     }
 
@@ -159,7 +169,7 @@ public final class Demo implements AutoCloseable {
         steps.begin("mirroring " + Numbers.of(topics.size(), "topic"));
         try (Wire wire = connect(kagami.bootstrap())) {
             MirrorRun run = new MirrorRun(wire, MIRROR, screen, steps);
-            run.start(source);
+            run.start(source, plan.security());
             int partitions = partitions(source, topics);
             try {
                 run.untilCaughtUp(topics.size(), partitions);
@@ -236,7 +246,10 @@ public final class Demo implements AutoCloseable {
         steps.print("Try next, in another terminal:");
         steps.print("  " + plan.command() + " mirrors --describe --watch" + at);
         steps.print("  " + plan.command() + " topics --describe" + at);
-        steps.print("  " + plan.command() + " groups --describe --bootstrap-server " + source);
+        steps.print("  " + plan.command() + " groups --describe --bootstrap-server " + source
+                + (plan.commandConfig() == null
+                        ? ""
+                        : " --command-config " + plan.commandConfig().toAbsolutePath()));
         if (plan.source() == null) {
             steps.print("  kcat -C -b " + kagami.bootstrap() + " -t orders -o beginning -c 3 -f '%o %k %s\\n'");
             steps.print("  " + plan.command() + " mirrors --stop --mirror " + MIRROR + " --topics orders" + at);
@@ -272,12 +285,11 @@ public final class Demo implements AutoCloseable {
     }
 
     private Wire connect(String bootstrap) {
-        ClientOptions options = options(bootstrap);
+        boolean usersSource = bootstrap.equals(plan.source());
+        ClientOptions options =
+                options(bootstrap).withSecurity(usersSource ? plan.security().client() : ClientSecurity.PLAINTEXT);
         try {
-            return new Wire(
-                    new NettyClusterClient(options, group),
-                    options,
-                    bootstrap.equals(plan.source()) ? "--source" : null);
+            return new Wire(new NettyClusterClient(options, group), options, usersSource ? "--source" : null);
         } catch (IllegalArgumentException e) {
             throw new DemoFailed("--source: " + e.getMessage(), e);
         }

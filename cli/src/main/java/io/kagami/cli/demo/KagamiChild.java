@@ -1,10 +1,14 @@
 package io.kagami.cli.demo;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Properties;
 import java.util.Random;
 
 /** A Kagami server of this distribution as a child process on free ports of 127.0.0.1. */
@@ -25,10 +29,15 @@ final class KagamiChild implements AutoCloseable {
 
     /** Starts the server and waits until it answers. */
     static KagamiChild start(Path home, Path dir) {
+        return start(home, dir, Map.of());
+    }
+
+    /** @param settings added to the server's configuration */
+    static KagamiChild start(Path home, Path dir, Map<String, String> settings) {
         Random random = new Random();
         for (int attempt = 1; ; attempt++) {
             List<Integer> ports = FreePorts.find(2, random);
-            KagamiChild child = spawn(home, dir, ports.get(0), ports.get(1));
+            KagamiChild child = spawn(home, dir, settings, ports.get(0), ports.get(1));
             try {
                 child.awaitReady();
                 return child;
@@ -42,7 +51,7 @@ final class KagamiChild implements AutoCloseable {
         }
     }
 
-    private static KagamiChild spawn(Path home, Path dir, int port, int metricsPort) {
+    private static KagamiChild spawn(Path home, Path dir, Map<String, String> settings, int port, int metricsPort) {
         Path config = dir.resolve("kagami.properties");
         try {
             Files.createDirectories(dir);
@@ -58,6 +67,11 @@ final class KagamiChild implements AutoCloseable {
                             "auto.create.topics.enable=false",
                             "mirror.metadata.refresh.interval.ms=5000",
                             ""));
+            Properties added = new Properties();
+            added.putAll(settings);
+            try (OutputStream out = Files.newOutputStream(config, StandardOpenOption.APPEND)) {
+                added.store(out, null);
+            }
         } catch (IOException e) {
             throw new DemoFailed("Cannot write " + config + ": " + e.getMessage(), e);
         }

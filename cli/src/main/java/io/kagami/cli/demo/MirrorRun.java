@@ -12,6 +12,7 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,11 +40,12 @@ final class MirrorRun {
         this.progress = new MirrorProgress(screen.unicode());
     }
 
-    void start(String source) {
+    void start(String source, SourceSecurity security) {
+        Map<String, String> config = new HashMap<>(security.mirrorConfig());
+        config.put("bootstrap.servers", source);
+        config.put("topics.include", ".*");
         MirrorResponse created = wire.mirrors(
-                PrivateApi.CREATE_CLUSTER_MIRROR,
-                new CreateClusterMirrorRequest(mirror, Map.of("bootstrap.servers", source, "topics.include", ".*")),
-                MirrorResponse.class);
+                PrivateApi.CREATE_CLUSTER_MIRROR, new CreateClusterMirrorRequest(mirror, config), MirrorResponse.class);
         wire.check(created.errorCode(), created.errorMessage(), "Cannot create the mirror");
         for (int attempt = 1; ; attempt++) {
             MirrorResponse started = wire.mirrors(

@@ -9,8 +9,12 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -49,6 +53,7 @@ public final class SecurityPolicy {
     private final AllowList allowed;
 
     private final List<Path> pluginPath;
+    private final Map<String, Set<String>> required = new ConcurrentHashMap<>();
     private ClassLoader plugins;
 
     private SecurityPolicy(AllowList allowed, List<Path> pluginPath) {
@@ -72,6 +77,20 @@ public final class SecurityPolicy {
         return new SecurityPolicy(Objects.requireNonNull(allowed), pluginPath);
     }
 
+    /** For a {@link #local()} policy: the entries, by broker setting, with which a broker would accept every configuration validated so far. */
+    public Map<String, Set<String>> requiredBrokerSettings() {
+        Map<String, Set<String>> settings = new TreeMap<>();
+        required.forEach((setting, entries) -> settings.put(setting, new TreeSet<>(entries)));
+        return settings;
+    }
+
+    private void recordRequired(String setting, Object entry) {
+        if (!isRestricted()) {
+            required.computeIfAbsent(setting, name -> ConcurrentHashMap.newKeySet())
+                    .add(entry.toString());
+        }
+    }
+
     boolean isRestricted() {
         return allowed != null;
     }
@@ -89,6 +108,7 @@ public final class SecurityPolicy {
                 throw new SecurityFault(
                         key + ": " + path + " is not a readable file; check the path and its permissions");
             }
+            recordRequired("mirror.allowed.paths", path);
             return path.toRealPath();
         } catch (IOException | InvalidPathException e) {
             throw new SecurityFault(key + " is not a usable path: " + e.getMessage());
@@ -112,6 +132,7 @@ public final class SecurityPolicy {
     }
 
     void checkUrl(String key, String url) {
+        recordRequired("mirror.sasl.allowed.urls", url);
         if (isRestricted() && !allowed.urls().contains(url)) {
             throw new SecurityFault(
                     key + " is not allowed; add this exact URL to the broker setting mirror.sasl.allowed.urls");
@@ -119,11 +140,16 @@ public final class SecurityPolicy {
     }
 
     boolean allowsJaasOption(String option) {
+        recordRequired("mirror.sasl.allowed.jaas.options", option);
         return !isRestricted() || allowed.jaasOptions().contains(option);
     }
 
     /** Loads an allowed class without initializing it. */
     Class<?> load(String key, String name) {
+        if (!BUILT_IN.contains(name)) {
+            recordRequired("mirror.sasl.allowed.classes", name);
+            pluginPath.forEach(entry -> recordRequired("mirror.sasl.plugin.path", entry.toAbsolutePath()));
+        }
         if (isRestricted() && !BUILT_IN.contains(name) && !allowed.classes().contains(name)) {
             throw new SecurityFault(key + " names the class " + name
                     + ", which is not allowed; add it to the broker setting mirror.sasl.allowed.classes");
