@@ -13,7 +13,7 @@ import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.common.TopicPartition;
 
 /** How fast a filled topic arrives: Kagami, MirrorMaker 2 with its destination broker, and a second broker that becomes a replica. */
-record CatchUpRow(String codec, int partitions) implements Row {
+record CatchUpRow(String codec, int partitions, boolean saslSsl) implements Row {
     private static final int FOLLOWER_NODE = 2;
     private static final Duration PATIENCE = Duration.ofMinutes(5);
     private static final Duration SOON = Duration.ofMinutes(1);
@@ -21,12 +21,13 @@ record CatchUpRow(String codec, int partitions) implements Row {
 
     @Override
     public String name() {
-        return "catchup-" + codec + "-" + partitions;
+        return "catchup-" + (saslSsl ? "sasl-ssl" : codec) + "-" + partitions;
     }
 
     @Override
     public List<String> systems() {
-        return List.of(Systems.KAGAMI, Systems.MM2, Systems.FOLLOWER);
+        // A follower would replicate over the PLAINTEXT inter-broker listener.
+        return saslSsl ? List.of(Systems.KAGAMI, Systems.MM2) : List.of(Systems.KAGAMI, Systems.MM2, Systems.FOLLOWER);
     }
 
     @Override
@@ -60,7 +61,7 @@ record CatchUpRow(String codec, int partitions) implements Row {
         try (KagamiServer server = KagamiServer.start(lab.dir("kagami"), lab.options(), name() + "-" + run);
                 RawClient client = new RawClient(server.port())) {
             long asked = System.nanoTime();
-            server.mirror(lab.sourceBootstrap(), topic);
+            server.mirror(lab.sourceClient(saslSsl), topic);
             return Copying.measure(
                     () -> client.count(topic, partitions),
                     whole(topic, lab.options().records(), lab),
@@ -78,7 +79,7 @@ record CatchUpRow(String codec, int partitions) implements Row {
                 RawClient client = new RawClient(destination.port(1))) {
             long asked = System.nanoTime();
             try (MirrorMaker mm2 = MirrorMaker.start(
-                    lab.dir("mm2"), lab.sourceBootstrap(), destination.bootstrap(), topic, codec, true)) {
+                    lab.dir("mm2"), lab.sourceClient(saslSsl), destination.bootstrap(), topic, codec, true)) {
                 return Copying.measure(
                         () -> {
                             mm2.requireAlive();

@@ -114,11 +114,17 @@ final class KagamiServer implements AutoCloseable {
 
     /** Creates a mirror that takes every topic of that pattern; returns when Kagami has agreed. */
     void mirror(String sourceBootstrap, String topics) {
+        mirror(Map.of("bootstrap.servers", sourceBootstrap), topics);
+    }
+
+    /** @param source the client configuration for the source */
+    void mirror(Map<String, String> source, String topics) {
+        Map<String, String> config = new LinkedHashMap<>(source);
+        config.put("topics.include", topics);
         try (Wire wire = wire()) {
             MirrorResponse response = wire.mirrors(
                     PrivateApi.CREATE_CLUSTER_MIRROR,
-                    new CreateClusterMirrorRequest(
-                            "bench", Map.of("bootstrap.servers", sourceBootstrap, "topics.include", topics)),
+                    new CreateClusterMirrorRequest("bench", config),
                     MirrorResponse.class);
             if (response.errorCode() != 0) {
                 throw new IllegalStateException("Kagami refused the mirror: " + response.errorMessage());

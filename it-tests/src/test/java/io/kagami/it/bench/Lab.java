@@ -35,6 +35,7 @@ final class Lab implements AutoCloseable {
 
     private final Options options;
     private ForkedKafka source;
+    private SecuredListener secured;
     private Pair pair;
 
     Lab(Options options) {
@@ -60,8 +61,11 @@ final class Lab implements AutoCloseable {
             props.put("replica.fetch.max.bytes", FETCH_BYTES);
             props.put("replica.fetch.response.max.bytes", RESPONSE_BYTES);
             props.put("message.max.bytes", "4194304");
-            source = ForkedKafka.start(
-                    new ForkedKafka.Options(KAFKA_VERSION, FOLLOWER_NODE, dir("source"), props, KAFKA_HEAP));
+            secured = new SecuredListener(dir("certificates"));
+            props.putAll(secured.brokerConfig());
+            source = ForkedKafka.start(new ForkedKafka.Options(
+                    KAFKA_VERSION, FOLLOWER_NODE, dir("source"), props, KAFKA_HEAP, secured.extensions()));
+            secured.createUser(source.bootstrap());
             source.stop(FOLLOWER_NODE);
         }
         return source;
@@ -69,6 +73,12 @@ final class Lab implements AutoCloseable {
 
     String sourceBootstrap() throws Exception {
         return "127.0.0.1:" + source().port(1);
+    }
+
+    /** The client configuration for the source's SASL_SSL or PLAINTEXT listener. */
+    Map<String, String> sourceClient(boolean saslSsl) throws Exception {
+        source();
+        return saslSsl ? secured.clientConfig() : Map.of("bootstrap.servers", sourceBootstrap());
     }
 
     /** An empty broker to mirror into, for MirrorMaker 2. */

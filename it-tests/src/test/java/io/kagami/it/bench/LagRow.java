@@ -57,7 +57,7 @@ record LagRow(int rate) implements Row {
             try (ForkedKafka destination = lab.destination();
                     MirrorMaker mm2 = MirrorMaker.start(
                             lab.dir("mm2"),
-                            lab.sourceBootstrap(),
+                            lab.sourceClient(false),
                             destination.bootstrap(),
                             topic,
                             "none",

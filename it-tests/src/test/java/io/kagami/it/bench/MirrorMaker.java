@@ -37,15 +37,18 @@ public final class MirrorMaker implements AutoCloseable {
     /**
      * Starts it.
      *
+     * @param source the client configuration for the source
      * @param topics pattern
      * @param codec of its producer; without it, it would write uncompressed batches
      * @param tuned false = the settings it comes with
      */
-    static MirrorMaker start(Path dir, String source, String destination, String topics, String codec, boolean tuned)
+    static MirrorMaker start(
+            Path dir, Map<String, String> source, String destination, String topics, String codec, boolean tuned)
             throws IOException {
         Map<String, String> more = new LinkedHashMap<>(tuned ? TUNED : Map.of());
         more.put("dst.producer.compression.type", codec);
-        return start(dir, source, destination, topics, more);
+        source.forEach((key, value) -> more.put("src." + key, value));
+        return start(dir, source.get("bootstrap.servers"), destination, topics, more);
     }
 
     /**

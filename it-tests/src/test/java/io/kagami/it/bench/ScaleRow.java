@@ -77,7 +77,7 @@ record ScaleRow(int mirrorPartitions, boolean scripted) implements Row {
         try (ForkedKafka destination = lab.destination()) {
             long began = System.nanoTime();
             try (MirrorMaker mm2 = MirrorMaker.start(
-                    lab.dir("mm2"), lab.sourceBootstrap(), destination.bootstrap(), pattern(), "none", true)) {
+                    lab.dir("mm2"), lab.sourceClient(false), destination.bootstrap(), pattern(), "none", true)) {
                 return watch(destination.port(1), mm2.pid(), began);
             }
         } finally {

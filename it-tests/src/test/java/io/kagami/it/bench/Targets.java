@@ -13,6 +13,7 @@ final class Targets {
     private static final String NONE_6 = "catchup-none-6";
     private static final String NONE_1 = "catchup-none-1";
     private static final String ZSTD_6 = "catchup-zstd-6";
+    private static final String SASL_SSL = "catchup-sasl-ssl-6";
     private static final String PRODUCE_16 = "produce-none-all-16k";
     private static final String PRODUCE_128 = "produce-none-all-128k";
     private static final String CONSUME = "consume-none";
@@ -81,6 +82,7 @@ final class Targets {
                 NONE_6,
                 NONE_1,
                 ZSTD_6,
+                SASL_SSL,
                 PRODUCE_16,
                 PRODUCE_128,
                 CONSUME,
@@ -120,6 +122,10 @@ final class Targets {
             all.add(times(
                     row + " CPU against follower", Side.AT_MOST, 0.7, 0.4, row, "log CPU s/GiB", Systems.FOLLOWER));
         }
+        all.add(times(SASL_SSL + " MB/s against mm2", Side.AT_LEAST, 4, 8, SASL_SSL, "MB/s", Systems.MM2));
+        all.add(times(
+                SASL_SSL + " CPU against mm2", Side.AT_MOST, 1.0 / 8, 1.0 / 8, SASL_SSL, "CPU s/GiB", Systems.MM2));
+        all.add(plain(SASL_SSL + " peak RSS", Side.AT_MOST, 384, 384, " MiB", SASL_SSL, "peak RSS MiB"));
         all.add(plain(LAG_SLOW + " p50 over source", Side.AT_MOST, 3, 1, " ms", LAG_SLOW, "over source p50 ms"));
         all.add(plain(LAG_SLOW + " p99 over source", Side.AT_MOST, 50, 10, " ms", LAG_SLOW, "over source p99 ms"));
         all.add(plain(LAG_FAST + " p99 against source", Side.AT_MOST, 2, 1.2, "x", LAG_FAST, "times source p99"));
