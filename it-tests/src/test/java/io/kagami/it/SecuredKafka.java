@@ -64,6 +64,7 @@ final class SecuredKafka implements AutoCloseable {
         ca = new CertificateAuthority(dir.resolve("stores"), "source-ca");
         props.putAll(ca.issue("broker", "localhost", ALIAS).keyStore("PKCS12"));
         props.putAll(ca.root().trustStore("PKCS12"));
+        props.put("log.retention.ms", "-1");
         props.put("num.network.threads", "1");
         props.put("auto.create.topics.enable", "false");
         if (!version.startsWith("2.")) {
