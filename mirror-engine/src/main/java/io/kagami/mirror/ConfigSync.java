@@ -58,6 +58,11 @@ final class ConfigSync {
                 .toList();
     }
 
+    /** The configs of the topic that are not known to equal the source's. */
+    List<String> differences(String topic) {
+        return problems(List.of(topic));
+    }
+
     void round(Done done) {
         TreeSet<String> names = new TreeSet<>();
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {

@@ -33,6 +33,7 @@ final class DataPath implements SourceFetcher.Listener {
 
     private final MirrorContext mirror;
     private final Events events;
+    private final LogStartFollower starts;
     private SourceCluster source;
     private Fetchers fetchers;
     private Recreation recreation;
@@ -65,7 +66,8 @@ final class DataPath implements SourceFetcher.Listener {
         void quiet(MirrorPart part);
     }
 
-    DataPath(MirrorContext mirror, Events events) {
+    DataPath(MirrorContext mirror, Events events, LogStartFollower starts) {
+        this.starts = starts;
         this.mirror = mirror;
         this.events = events;
     }
@@ -105,7 +107,7 @@ final class DataPath implements SourceFetcher.Listener {
         if (batches.hasRemaining()) {
             onBatches(from, part, asked, batches, answer);
         } else {
-            followStart(part);
+            starts.follow(part);
         }
     }
 
@@ -128,11 +130,11 @@ final class DataPath implements SourceFetcher.Listener {
                 .map(at -> part.reached(at.endOffset()))
                 .orElse(-1L);
         if (part.answered && part.sourceEnd >= 0 && end >= part.sourceEnd) {
-            part.hadAllAtMs = Math.max(part.hadAllAtMs, from.answeredBeforeMs());
+            part.hadAllAtMs = Math.max(part.hadAllAtMs, from.measuredBeforeMs());
         }
         part.answered = true;
         ends(part, sourceEnd);
-        part.measuredAtMs = mirror.turns().nowMs();
+        part.measuredAtMs = from.requestedAtMs();
         hasAll(part, end);
     }
 
@@ -170,7 +172,7 @@ final class DataPath implements SourceFetcher.Listener {
             // the source keeps nothing of what is here, so nothing can be compared, and its first batch may reach below
             // its start: ours goes first
             from.move(part, asked);
-            followStart(part);
+            starts.follow(part);
             return;
         }
         long end = walk.nextOffset();
@@ -258,6 +260,10 @@ final class DataPath implements SourceFetcher.Listener {
         });
     }
 
+    void followStart(MirrorPart part) {
+        starts.follow(part);
+    }
+
     /** Looks at those too for which nothing new came since their connection was made; asked at every refresh. */
     void prove(Collection<MirrorPart> parts) {
         for (MirrorPart part : parts) {
@@ -307,7 +313,7 @@ final class DataPath implements SourceFetcher.Listener {
                     hasAll(part, part.reached(outcome.position().endOffset()));
                     mirror.meters().appended(part.id.topic(), bytes, walk.records(), walk.batches());
                     events.appended(part);
-                    followStart(part);
+                    starts.follow(part);
                 }
                 case STALE -> {
                     if (current) {
@@ -340,35 +346,6 @@ final class DataPath implements SourceFetcher.Listener {
                         .topic(part.id.topic())
                         .filter(topic -> topic.topicId().equals(part.id.topicId()))
                         .isPresent();
-    }
-
-    /** The local log start follows the source's, also on idle topics and into the middle of a batch. */
-    void followStart(MirrorPart part) {
-        Optional<Position> local = mirror.local().position(part.id);
-        if (local.isEmpty() || part.advancing || part.appendsInFlight > 0) {
-            return;
-        }
-        Position at = local.get();
-        if (part.sourceStart > part.reached(at.endOffset())) {
-            return; // a gap: whether anything is cut for it is up to retention.gap.policy
-        }
-        long target = Math.min(part.sourceStart, at.endOffset());
-        if (target <= at.startOffset()) {
-            return;
-        }
-        part.advancing = true;
-        mirror.local().advanceStart(part.id, target).whenComplete((moved, failure) -> mirror.turns()
-                .post(() -> {
-                    part.advancing = false;
-                    if (failure != null) {
-                        LOG.atWarn()
-                                .addKeyValue("mirror", mirror.name())
-                                .addKeyValue("partition", part)
-                                .addKeyValue("offset", target)
-                                .setCause(Causes.of(failure))
-                                .log("The log start could not follow the source's");
-                    }
-                }));
     }
 
     private void onError(MirrorPart part, PartitionData data) {

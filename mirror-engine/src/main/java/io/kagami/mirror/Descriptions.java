@@ -4,6 +4,7 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.OffsetRules;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.Stall;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
@@ -16,9 +17,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** What an operator sees of a mirror. A number that is not known is -1, never 0. Loop only. */
 final class Descriptions {
+    /** How much longer than two fetch waits a measurement counts as current. */
+    private static final long CURRENT_MS = 5_000;
+
     private Descriptions() {}
 
     static MirrorDescription of(MirrorContext mirror, Mirror running, boolean withPartitions) {
@@ -39,7 +44,8 @@ final class Descriptions {
                             && mirror.local().position(part.id).isEmpty())
                     .forEach(part -> unusable.add(part.id.topic() + "-" + part.id.partition()));
             for (MirrorPart part : withPartitions ? parts : List.<MirrorPart>of()) {
-                described.add(partition(mirror, running.source(), part));
+                described.add(
+                        partition(mirror, running.source(), part, running.lag().stall(part)));
             }
             boolean stopped = topic.desired() == Desired.STOPPED
                     && parts.stream().allMatch(part -> part.phase() == Phase.STOPPED);
@@ -58,6 +64,7 @@ final class Descriptions {
             status.append("; nothing is copied to logs that cannot be written here, see the server's log: ")
                     .append(StopCommands.some(unusable));
         }
+        running.lag().notes().forEach(note -> status.append("; ").append(note));
         running.syncs().held().forEach(note -> status.append("; ").append(note));
         return new MirrorDescription(
                 mirror.name(),
@@ -67,14 +74,16 @@ final class Descriptions {
                 String.join(",", mirror.config().bootstrapServers()),
                 status.toString(),
                 topics,
-                running.syncs().report(),
+                Stream.concat(running.syncs().report().stream(), running.commands().drains().stream())
+                        .toList(),
                 mirror.options().retry().maxAttempts(),
                 mirror.ledger().count(mirror.name()).entrySet().stream()
                         .map(kind -> new MirrorLoss(kind.getKey().name(), kind.getValue()))
                         .toList());
     }
 
-    private static MirrorPartitionDescription partition(MirrorContext mirror, SourceCluster source, MirrorPart part) {
+    private static MirrorPartitionDescription partition(
+            MirrorContext mirror, SourceCluster source, MirrorPart part, Optional<Stall> stall) {
         Optional<Position> at = mirror.local().position(part.id);
         long measuredAt = measuredAtMs(part);
         long lag = lag(mirror, source, part);
@@ -92,7 +101,7 @@ final class Descriptions {
                 ageMs(mirror, measuredAt),
                 part.mirroredBytes,
                 state == null ? 0 : state.retryAttempt(),
-                text(part, at.isPresent()));
+                text(part, at.isPresent(), stall));
     }
 
     /** What so many records take when they are like those that are here; -1 when none is. */
@@ -114,7 +123,20 @@ final class Descriptions {
                 && part.fetcher.connected()
                 && part.sourceEnd >= 0
                 && at.isPresent();
-        return current ? OffsetRules.lag(part.sourceEnd, part.reached(at.get().endOffset()), true) : -1;
+        long lag =
+                current ? OffsetRules.lag(part.sourceEnd, part.reached(at.get().endOffset()), true) : -1;
+        // An old measurement still proves a backlog, but not its absence.
+        return lag == 0 && !isCurrent(mirror, part) ? -1 : lag;
+    }
+
+    /** Whether fetch responses keep the source's end offset up to date. */
+    static boolean isCurrent(MirrorContext mirror, MirrorPart part) {
+        return part.answered
+                && part.fetcher != null
+                && part.fetcher.connected()
+                && !part.fetcher.throttled()
+                && mirror.turns().nowMs() - measuredAtMs(part)
+                        <= 2L * mirror.config().fetch().waitMs() + CURRENT_MS;
     }
 
     /** An idle partition is left out of the answers of its session, so the session's last answer is its measurement. */
@@ -122,11 +144,11 @@ final class Descriptions {
         if (part.measuredAtMs < 0) {
             return -1;
         }
-        long answered = part.fetcher == null || part.fetcher.epochOf(part) < -1 ? -1 : part.fetcher.answeredAtMs();
+        long answered = part.fetcher == null || !part.answered ? -1 : part.fetcher.measuredAtMs();
         return Math.max(part.measuredAtMs, answered);
     }
 
-    private static String text(MirrorPart part, boolean writable) {
+    private static String text(MirrorPart part, boolean writable, Optional<Stall> stall) {
         List<String> texts = new ArrayList<>();
         PartitionState state = part.shown();
         if (state != null && state.errorMessage() != null) {
@@ -140,6 +162,7 @@ final class Descriptions {
         if (part.shownPhase() == Phase.MIRRORING && !writable) {
             texts.add("nothing is copied: its log cannot be written here, see the server's log");
         }
+        stall.filter(reason -> reason != Stall.FAILED).ifPresent(reason -> texts.add("no progress: " + reason.text()));
         if (part.gap != null) {
             texts.add(part.gap);
         }

@@ -130,7 +130,7 @@ final class Fetchers {
         if (part.fetcher == null || !part.answered) {
             return;
         }
-        long answeredMs = part.fetcher.answeredAtMs();
+        long answeredMs = Descriptions.measuredAtMs(part);
         boolean hasAll = part.sourceEnd >= 0
                 && mirror.local()
                         .position(part.id)

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * Asks the source for its end, for the receipt of a stop that did not know it: the partition was paused, or the broker was killed on the way. What is
+ * Asks the source for its end, for the receipt of a stop that did not know it: the partition was paused or throttled, or the broker was killed on the way. What is
  * told then is at least what is missing. It counts only where the source's log goes on where ours was stopped. A source that does not answer holds up
  * no receipt for long. Loop only.
  */
@@ -32,7 +32,7 @@ final class LateEnds {
     /** Completes the figures of the topic's partitions as far as it can, then runs {@code then}, once. */
     void find(LocalTopic topic, List<MirrorPart> parts, Runnable then) {
         List<MirrorPart> unknown = parts.stream()
-                .filter(part -> part.figures.sourceEnd() < 0 && part.failure == null)
+                .filter(part -> (part.figures.sourceEnd() < 0 || part.figures.silent()) && part.failure == null)
                 .toList();
         if (unknown.isEmpty() || source.isForeign() || !source.isReachable()) {
             then.run();

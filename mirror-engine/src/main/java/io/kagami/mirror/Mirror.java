@@ -58,7 +58,7 @@ final class Mirror implements DataPath.Events, Alignment.Outcome, Discovery.Part
         this.source = new SourceCluster(mirror, client, pinned, this::onForeign);
         this.states = new PartitionStates(mirror, source, this);
         Questions questions = new Questions(mirror, source);
-        this.data = new DataPath(mirror, this);
+        this.data = new DataPath(mirror, this, new LogStartFollower(mirror));
         this.fetchers = new Fetchers(mirror, source, data);
         this.compaction = new CompactionWatch(mirror, source, fetchers);
         BatchProbe probe = new BatchProbe(mirror, source);
@@ -77,9 +77,9 @@ final class Mirror implements DataPath.Events, Alignment.Outcome, Discovery.Part
         this.stopping =
                 new Stopping(mirror, source, part -> states.event(part, () -> Lifecycle.onHandedOver(part.state)));
         this.commands = new MirrorCommands(mirror, this);
-        this.lag = new LagTimer(mirror, source, parts::values);
-        this.receipts = new Receipts(
-                mirror, source, new LateEnds(mirror, source, questions), syncs::groupsAgeMs, commands::released);
+        this.lag = new LagTimer(mirror, source, parts::values, priority::holds);
+        this.receipts =
+                new Receipts(mirror, source, new LateEnds(mirror, source, questions), syncs, commands::released);
     }
 
     /** First turn: when it is known, takes up every partition where the journal left it. */
@@ -155,6 +155,10 @@ final class Mirror implements DataPath.Events, Alignment.Outcome, Discovery.Part
     /** One last round of groups and configs; {@code done} gets sentences on what it could not do, none when all went well. */
     void syncNow(Collection<String> topics, Consumer<List<String>> done) {
         syncs.now(topics, done);
+    }
+
+    LagTimer lag() {
+        return lag;
     }
 
     SourceCluster source() {

@@ -1,16 +1,20 @@
 package io.kagami.mirror;
 
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -153,8 +157,31 @@ final class MirrorCommands {
             List<String> exclude,
             Set<Permit> permits,
             CompletableFuture<List<TopicResult>> answer) {
-        Selection selected = select(words, exclude);
-        stops.stop(selected.topics(), selected.refused(), permits, answer);
+        stop(new StopRequest(words, exclude, permits, Drain.WAIT_MS), new ArrayList<>(), answer);
+    }
+
+    /** @param warnings receives sentences for the operator before the answer completes */
+    void stop(StopRequest request, List<String> warnings, CompletableFuture<List<TopicResult>> answer) {
+        Selection selected = select(request.topics(), request.exclude());
+        List<String> candidates = select(request.topics(), List.of()).topics().stream()
+                .map(LocalTopic::name)
+                .toList();
+        Optional<String> error = request.globError(candidates);
+        if (error.isPresent()) {
+            throw new Refused(Errors.INVALID_REQUEST.code(), error.get());
+        }
+        warnings.addAll(request.warnings(candidates));
+        stops.stop(
+                request,
+                () -> select(request.topics(), request.exclude()).topics(),
+                selected.refused(),
+                warnings,
+                answer);
+    }
+
+    /** The progress of the drains that are under way. */
+    List<MirrorSync> drains() {
+        return stops.drains();
     }
 
     /** A partition became writable, or a receipt was written. */

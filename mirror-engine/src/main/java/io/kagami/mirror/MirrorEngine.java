@@ -2,7 +2,9 @@ package io.kagami.mirror;
 
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StopRequest;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import java.util.Collection;
@@ -38,6 +40,12 @@ public interface MirrorEngine extends AutoCloseable {
     /** Completes when every partition of the matched topics is STOPPED and writable. */
     CompletionStage<List<TopicResult>> stop(
             String mirror, List<String> topics, List<String> exclude, Set<Permit> permits);
+
+    /** As the other {@code stop}, with a timeout for a drain, and with warnings in the response. */
+    default CompletionStage<MirrorResponse> stop(String mirror, StopRequest request) {
+        return stop(mirror, request.topics(), request.exclude(), request.permits())
+                .thenApply(results -> new MirrorResponse((short) 0, null, results, List.of()));
+    }
 
     CompletionStage<MirrorDescription> describe(String mirror, boolean withPartitions);
 

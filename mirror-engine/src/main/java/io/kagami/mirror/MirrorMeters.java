@@ -23,7 +23,7 @@ public final class MirrorMeters {
 
     static final String CONFIGS = "configs";
     private static final List<String> SYNCS = List.of(GROUPS, CONFIGS);
-    private static final int TOPIC_TAGS_MAX = 500;
+    static final int TOPIC_TAGS_MAX = 500;
     private static final int ERROR_TAGS_MAX = 100;
 
     private final MeterRegistry registry;
@@ -34,8 +34,7 @@ public final class MirrorMeters {
     private final Counter gaps;
     private final Counter gapRecords;
     private final Map<Phase, AtomicLong> phases = new EnumMap<>(Phase.class);
-    private final AtomicLong lag = new AtomicLong(-1);
-    private final AtomicLong lagUnknown = new AtomicLong();
+    private final LagMeters lag;
     private final AtomicLong refreshedAtMs = new AtomicLong(-1);
 
     private final Map<String, AtomicLong> syncedAtMs = new HashMap<>();
@@ -74,14 +73,7 @@ public final class MirrorMeters {
                     .tags(tags.and("state", phase.name()))
                     .register(registry));
         }
-        meters.add(Gauge.builder("kagami.mirror.lag", lag, l -> l.get() < 0 ? Double.NaN : (double) l.get())
-                .description("offsets behind the source, over partitions whose lag is known; NaN when none is")
-                .tags(tags)
-                .register(registry));
-        meters.add(Gauge.builder("kagami.mirror.lag.unknown.partitions", lagUnknown, AtomicLong::get)
-                .description("mirroring partitions whose lag is not known")
-                .tags(tags)
-                .register(registry));
+        this.lag = new LagMeters(registry, tags, turns);
         meters.add(Gauge.builder(
                         "kagami.mirror.refresh.age.seconds",
                         refreshedAtMs,
@@ -130,10 +122,8 @@ public final class MirrorMeters {
         }
     }
 
-    /** @param sum -1 when no lag is known */
-    void lag(long sum, long unknownPartitions) {
-        lag.set(sum);
-        lagUnknown.set(unknownPartitions);
+    LagMeters lag() {
+        return lag;
     }
 
     void refreshed(long atMs) {
@@ -182,6 +172,7 @@ public final class MirrorMeters {
 
     void close() {
         meters.forEach(registry::remove);
+        lag.close();
     }
 
     private Counter counter(String name, Tags t, String text) {

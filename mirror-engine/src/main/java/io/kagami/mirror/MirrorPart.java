@@ -75,6 +75,8 @@ final class MirrorPart {
     StopSequence stop;
     /** What was known of the source when the stop began. */
     StopFigures figures = StopFigures.UNKNOWN;
+    /** What a drain has confirmed with the source, from then until its stop begins; otherwise null. */
+    StopFigures drainedAt;
     /** Why it had failed when its stop began, or null. */
     String failure;
     /** Stop id that the figures are of; 0 when of none. */

@@ -24,7 +24,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +40,7 @@ final class Receipts {
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final LateEnds ends;
-    private final LongSupplier groupsAgeMs;
+    private final Syncs syncs;
     private final Consumer<String> written;
     private final Map<String, Receipt> latest = new HashMap<>();
     private final Set<Key> inWork = new HashSet<>();
@@ -54,19 +53,13 @@ final class Receipts {
             MirrorPart part, LastPosition position, StopMarks marks, Map<String, Committed> groups, String trouble) {}
 
     /**
-     * @param groupsAgeMs since the last sync of groups that could do all, -1 when there was none
      * @param written a receipt of this topic is there now
      */
-    Receipts(
-            MirrorContext mirror,
-            SourceCluster source,
-            LateEnds ends,
-            LongSupplier groupsAgeMs,
-            Consumer<String> written) {
+    Receipts(MirrorContext mirror, SourceCluster source, LateEnds ends, Syncs syncs, Consumer<String> written) {
         this.mirror = mirror;
         this.source = source;
         this.ends = ends;
-        this.groupsAgeMs = groupsAgeMs;
+        this.syncs = syncs;
         this.written = written;
     }
 
@@ -81,6 +74,11 @@ final class Receipts {
         }
         part.figuresOf = stopId;
         part.figures = StopFigures.UNKNOWN;
+        if (part.drainedAt != null) {
+            part.figures = part.drainedAt;
+            part.drainedAt = null;
+            return;
+        }
         Optional<Position> local = mirror.local().position(part.id);
         if (part.sourceEnd < 0 || local.isEmpty()) {
             return;
@@ -97,7 +95,7 @@ final class Receipts {
                 measuredAtMs,
                 hasAll ? Math.max(part.hadAllAtMs, measuredAtMs) : part.hadAllAtMs,
                 offsets == 0 ? -1 : (double) at.sizeInBytes() / offsets,
-                part.wantFetch && (part.fetcher == null || !part.fetcher.connected()));
+                part.wantFetch && !Descriptions.isCurrent(mirror, part));
     }
 
     /** Of the topic's last stop; null while there is none. */
@@ -191,7 +189,7 @@ final class Receipts {
         List<PartitionReceipt> partitions = new ArrayList<>();
         List<GroupReceipt> groups = new ArrayList<>();
         long stoppedAtMs = -1;
-        long age = groupsAgeMs.getAsLong();
+        long age = syncs.groupsAgeMs();
         for (Gathered each : all) {
             LastPosition position = each.position();
             String trouble = each.trouble();
@@ -229,7 +227,19 @@ final class Receipts {
                 topic.permits().contains(Permit.DRAIN),
                 topic.permits().contains(Permit.FORCE),
                 partitions,
-                groups);
+                groups,
+                differences(topic));
+    }
+
+    /** What a receipt written now would name. */
+    List<String> differences(LocalTopic topic) {
+        List<String> differences = new ArrayList<>(syncs.differences(topic.name()));
+        int partitions = source.partitions(topic.name());
+        if (partitions > topic.partitions()) {
+            differences.add(
+                    "the source has " + partitions + " partitions, of which " + topic.partitions() + " were mirrored");
+        }
+        return differences;
     }
 
     void close() {

@@ -2,6 +2,7 @@ package io.kagami.mirror;
 
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -12,6 +13,7 @@ import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Transports;
@@ -22,6 +24,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -286,6 +289,13 @@ public final class RunningMirrors implements MirrorEngine {
     public CompletionStage<List<TopicResult>> stop(
             String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
         return command(mirror, (commands, answer) -> commands.stop(topics, exclude, permits, answer));
+    }
+
+    @Override
+    public CompletionStage<MirrorResponse> stop(String mirror, StopRequest request) {
+        List<String> warnings = new ArrayList<>();
+        return command(mirror, (commands, answer) -> commands.stop(request, warnings, answer))
+                .thenApply(results -> new MirrorResponse((short) 0, null, results, warnings));
     }
 
     @Override

@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -127,6 +128,14 @@ final class SourceCluster {
                             failed);
                 },
                 failed);
+    }
+
+    /** The topics of a response that exist and are not internal. */
+    static Set<String> userTopics(ClusterMetadata metadata) {
+        return metadata.topics().values().stream()
+                .filter(topic -> topic.errorCode() != Errors.UNKNOWN_TOPIC_OR_PARTITION.code() && !topic.internal())
+                .map(ClusterMetadata.Topic::name)
+                .collect(Collectors.toSet());
     }
 
     SourceFaults faults() {
@@ -252,6 +261,16 @@ final class SourceCluster {
         return known == null ? Leader.NONE : known.leaders().getOrDefault(partition, Leader.NONE);
     }
 
+    /** The partition count in the last metadata; 0 if the topic is unknown. */
+    int partitions(String topic) {
+        return knows(topic) ? topics.get(topic).leaders().size() : 0;
+    }
+
+    /** Time since the last response of any broker, or {@link Long#MAX_VALUE} before the first. */
+    long silentMs() {
+        return answeredAtMs < 0 ? Long.MAX_VALUE : mirror.turns().elapsedMs() - answeredAtMs;
+    }
+
     boolean knows(String topic) {
         return topics.containsKey(topic);
     }
@@ -350,7 +369,7 @@ final class SourceCluster {
 
     void reachable() {
         itself = false;
-        answeredAtMs = mirror.turns().nowMs();
+        answeredAtMs = mirror.turns().elapsedMs();
         if (unreachableSinceMs >= 0) {
             LOG.atInfo().addKeyValue("mirror", mirror.name()).log("The source answers again");
             faults.forgetBrokers();

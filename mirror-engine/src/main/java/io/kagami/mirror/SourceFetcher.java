@@ -88,6 +88,14 @@ final class SourceFetcher {
     /** Why less is fetched than there is, or null. */
     private String slowedBy;
 
+    /** Partitions that no response has reported since they were added. */
+    private final Set<MirrorPart> unreported = new LinkedHashSet<>();
+
+    private long measuredAtMs = -1;
+    private long measuredBeforeMs = -1;
+    private long requestedAtMs = -1;
+    private boolean throttled;
+
     private long answeredAtMs = -1;
     private long answeredBeforeMs = -1;
     private boolean closed;
@@ -166,6 +174,28 @@ final class SourceFetcher {
         return answeredBeforeMs;
     }
 
+    /**
+     * When the last request was sent whose response covered the whole session; -1 before the first. The source read its high watermarks after that time.
+     */
+    long measuredAtMs() {
+        return measuredAtMs;
+    }
+
+    /** The value of {@link #measuredAtMs} before the response that is being processed. */
+    long measuredBeforeMs() {
+        return measuredBeforeMs;
+    }
+
+    /** When the request was sent whose response is being processed. */
+    long requestedAtMs() {
+        return requestedAtMs;
+    }
+
+    /** Whether the last response was empty because of a quota (KIP-219). */
+    boolean throttled() {
+        return throttled;
+    }
+
     boolean isEmpty() {
         return parts.isEmpty();
     }
@@ -187,6 +217,7 @@ final class SourceFetcher {
             uncompared.add(part);
         }
         part.comparedWith = MirrorPart.NOT_COMPARED;
+        unreported.add(part);
         pumpSoon();
     }
 
@@ -206,6 +237,7 @@ final class SourceFetcher {
             withoutId--;
         }
         session.remove(part.source);
+        unreported.remove(part);
         pumpSoon();
     }
 
@@ -286,6 +318,7 @@ final class SourceFetcher {
             request.setMaxWaitMs(0); // the others wait for it
         }
         inFlight = true;
+        requestedAtMs = mirror.turns().nowMs();
         Connection used = connection;
         int timeoutMs = mirror.config().requestTimeoutMs();
         source.onLoop(
@@ -380,11 +413,17 @@ final class SourceFetcher {
             }
             session.onAnswer(body.sessionId());
             source.learn(body.nodeEndpoints());
+            measuredBeforeMs = measuredAtMs;
             for (FetchResponseData.FetchableTopicResponse topic : body.responses()) {
                 String name = topic.topicId().equals(Uuid.ZERO_UUID) ? topic.topic() : names.get(topic.topicId());
                 for (FetchResponseData.PartitionData data : topic.partitions()) {
                     onPartition(plan, name, topic.topicId(), data, answer);
                 }
+            }
+            throttled = body.throttleTimeMs() > 0 && body.responses().isEmpty();
+            if (!throttled && alone == null) {
+                measuredAtMs = requestedAtMs;
+                requestUnreported(plan);
             }
             slowedBy = body.throttleTimeMs() > 0 ? "slowed down by a quota of the source" : null;
             if (body.throttleTimeMs() > 0) {
@@ -410,6 +449,14 @@ final class SourceFetcher {
         MirrorPart part = parts.get(key);
         if (asked != null && part != null) {
             listener.onPartition(this, part, asked, data, answer);
+        }
+    }
+
+    /** An incremental response omits an unchanged partition that was removed and added again. Only a full fetch tells its high watermark. */
+    private void requestUnreported(Plan<SourceKey> plan) {
+        unreported.removeIf(part -> part.answered);
+        if (unreported.removeIf(part -> session.asked(part.source, plan.number()) != null) && !plan.full()) {
+            session.reset();
         }
     }
 

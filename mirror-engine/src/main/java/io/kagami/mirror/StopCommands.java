@@ -1,42 +1,51 @@
 package io.kagami.mirror;
 
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.core.ReceiptText;
+import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Stops: which topics may, the wait of a drain, one record for all topics of the command, and the wait until all of them are writable and have
+ * Stops: which topics may, one record for all topics of the command, and the wait until all of them are writable and have
  * their receipt. Loop only.
  */
 final class StopCommands {
     /** A stop that takes longer is answered with what is left; it goes on all the same. */
     private static final long ANSWER_MS = 30_000;
 
-    private static final long LOOK_MS = 200;
+    /** A dry run waits this long for the source; a stop does not need it. */
+    private static final long DRY_RUN_MS = 3_000;
 
     private final MirrorContext mirror;
     private final Mirror running;
     private final List<Stop> stops = new ArrayList<>();
+    private final Map<CompletableFuture<List<TopicResult>>, DrainRun> drains = new LinkedHashMap<>();
 
     /**
      * @param already those that were stopped before the command
@@ -55,46 +64,54 @@ final class StopCommands {
         this.running = running;
     }
 
-    /** @param refused results of words that are no topic of this mirror */
+    /**
+     * @param selection the mirror's topics that the request covers at the time of the call
+     * @param refused results of words that are no topic of this mirror
+     */
     void stop(
-            List<LocalTopic> topics,
+            StopRequest request,
+            Supplier<List<LocalTopic>> selection,
             List<TopicResult> refused,
-            Set<Permit> permits,
+            List<String> warnings,
             CompletableFuture<List<TopicResult>> answer) {
-        Stop stop =
-                new Stop(new ArrayList<>(refused), new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), permits, answer);
-        List<String> toStop = new ArrayList<>();
-        for (LocalTopic topic : topics) {
-            String unsure = permits.contains(Permit.FORCE) ? null : unsure(topic, permits);
-            String never = permits.contains(Permit.DRAIN) ? neverDrained(topic) : null;
-            if (topic.desired() == Desired.STOPPED) {
-                stop.already().add(topic.name());
-                stop.topics().add(topic.name());
-            } else if (never != null) {
-                stop.results()
-                        .add(TopicStarter.result(topic.name(), MirrorError.INVALID_CLUSTER_MIRROR_STATE.code(), never));
-            } else if (unsure != null) {
-                stop.results()
-                        .add(TopicStarter.result(
-                                topic.name(), MirrorError.INVALID_CLUSTER_MIRROR_STATE.code(), unsure));
-            } else {
-                toStop.add(topic.name());
-            }
-        }
-        if (permits.contains(Permit.DRAIN) && !toStop.isEmpty()) {
-            drain(stop, toStop, new HashMap<>(), mirror.turns().elapsedMs() + Drain.WAIT_MS, false);
+        Stop stop = new Stop(
+                new ArrayList<>(refused), new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), request.permits(), answer);
+        if (request.permits().contains(Permit.DRY_RUN)) {
+            dryRun(stop, request, selection.get(), warnings);
+        } else if (request.permits().contains(Permit.DRAIN)) {
+            drain(stop, request, selection, warnings);
         } else {
-            record(stop, toStop);
+            record(
+                    stop,
+                    selection.get().stream()
+                            .filter(topic -> admit(stop, topic))
+                            .map(LocalTopic::name)
+                            .toList());
         }
     }
 
+    /** Whether the topic is still to be stopped. If not, its result is settled. */
+    private boolean admit(Stop stop, LocalTopic topic) {
+        if (topic.desired() == Desired.STOPPED) {
+            stop.already().add(topic.name());
+            stop.topics().add(topic.name());
+            return false;
+        }
+        String refusal = stop.permits().contains(Permit.DRAIN)
+                ? neverDrained(topic)
+                : stop.permits().contains(Permit.FORCE) ? null : unsure(topic);
+        if (refusal != null) {
+            stop.results()
+                    .add(TopicStarter.result(topic.name(), MirrorError.INVALID_CLUSTER_MIRROR_STATE.code(), refusal));
+        }
+        return refusal == null;
+    }
+
     /** Null, or what is missing to a stop that need not be forced. A drain itself waits until everything is here. */
-    private String unsure(LocalTopic topic, Set<Permit> permits) {
+    private String unsure(LocalTopic topic) {
         boolean anew =
                 topic.permits().contains(Permit.RECOPY) || topic.permits().contains(Permit.FROM_SCRATCH);
-        if (anew
-                && !permits.contains(Permit.DRAIN)
-                && running.of(topic.name()).stream().anyMatch(part -> part.hadAllAtMs < 0)) {
+        if (anew && running.of(topic.name()).stream().anyMatch(part -> part.hadAllAtMs < 0)) {
             return "it is being copied anew, and it is not known that everything is here again; kagami ledger --mirror "
                     + mirror.name()
                     + " says in which files lies what was here before. --force stops the topic all the same";
@@ -135,57 +152,112 @@ final class StopCommands {
         return all.size() == shown ? text : text + " and " + (all.size() - shown) + " more";
     }
 
-    /**
-     * Looks at all partitions until all are drained at once; those that are not in time are refused and go on being mirrored. Between the first
-     * time and the one that counts, what groups and settings there are is synced.
-     */
-    private void drain(Stop stop, List<String> toStop, Map<MirrorPart, Drain> looks, long untilMs, boolean synced) {
-        List<String> drained = new ArrayList<>();
-        List<TopicResult> late = new ArrayList<>();
-        for (String topic : toStop) {
-            List<String> reasons = new ArrayList<>();
-            for (MirrorPart part : running.of(topic)) {
-                long lag = Descriptions.lag(mirror, running.source(), part);
-                Drain next = looks.getOrDefault(part, Drain.BEGIN)
-                        .look(
-                                part.phase(),
-                                lag,
-                                part.sourceEnd,
-                                Descriptions.measuredAtMs(part),
-                                mirror.local().openTransaction(part.id));
-                looks.put(part, next);
-                if (!next.drained()) {
-                    reasons.add("partition " + part.id.partition() + ": " + next.reason());
-                }
-            }
-            if (reasons.isEmpty()) {
-                drained.add(topic);
-            } else {
-                String text =
-                        "it was not drained in " + Drain.WAIT_MS / 1000 + " s and is still mirrored: " + some(reasons);
-                late.add(TopicStarter.result(topic, Errors.REQUEST_TIMED_OUT.code(), text));
-            }
-        }
-        boolean over = mirror.turns().elapsedMs() >= untilMs;
-        if (!synced && !drained.isEmpty() && (late.isEmpty() || over)) {
-            stop.results().addAll(late);
-            running.syncNow(drained, problems -> {
-                if (problems.isEmpty()) {
-                    drain(stop, drained, looks, untilMs, true);
+    /** A topic that is paused, stopped or fails permanently meanwhile leaves the drain. */
+    private void drain(Stop stop, StopRequest request, Supplier<List<LocalTopic>> selection, List<String> warnings) {
+        Set<String> settled =
+                stop.results().stream().map(TopicResult::topic).collect(Collectors.toCollection(HashSet::new));
+        Supplier<List<LocalTopic>> open = () -> {
+            List<LocalTopic> topics = new ArrayList<>();
+            for (LocalTopic topic : selection.get()) {
+                if (!settled.contains(topic.name()) && admit(stop, topic)) {
+                    topics.add(topic);
                 } else {
-                    String text = "the last sync before the stop did not work, and it is still mirrored: "
-                            + String.join("; ", problems);
-                    drained.forEach(topic ->
-                            stop.results().add(TopicStarter.result(topic, Errors.REQUEST_TIMED_OUT.code(), text)));
-                    record(stop, List.of());
+                    settled.add(topic.name());
                 }
-            });
-        } else if (late.isEmpty() || over) {
-            stop.results().addAll(late);
-            record(stop, drained);
-        } else {
-            mirror.turns().after(LOOK_MS, () -> drain(stop, toStop, looks, untilMs, synced));
+            }
+            return topics;
+        };
+        if (open.get().isEmpty() && !request.hasPatterns()) {
+            await(stop);
+            return;
         }
+        DrainRun run = new DrainRun(mirror, running, open, request.hasPatterns(), request.timeoutMs(), result -> {
+            drains.remove(stop.answer());
+            result.refused().forEach((topic, reason) -> stop.results()
+                    .add(TopicStarter.result(
+                            topic,
+                            Errors.REQUEST_TIMED_OUT.code(),
+                            "it was not drained in " + request.timeoutMs() / 1000 + " s and is still mirrored: "
+                                    + reason)));
+            warnings.addAll(unmirrored(request, result.sourceTopics()));
+            record(stop, result.drained());
+        });
+        drains.put(stop.answer(), run);
+        run.start();
+    }
+
+    List<MirrorSync> drains() {
+        return drains.values().stream().map(DrainRun::progress).toList();
+    }
+
+    /** A warning for each source topic that the request covers and this mirror does not have. */
+    private List<String> unmirrored(StopRequest request, Collection<String> sourceTopics) {
+        List<String> warnings = new ArrayList<>();
+        for (String name : request.covered(sourceTopics)) {
+            Optional<LocalTopic> local = mirror.cluster().topic(name);
+            String rule = mirror.config().exclude().excludedBy(name);
+            if (local.isEmpty() || !mirror.name().equals(local.get().mirror())) {
+                warnings.add("source topic " + name + " is not mirrored: "
+                        + (rule != null
+                                ? "topics.exclude has " + rule
+                                : local.isPresent()
+                                        ? "a destination topic outside this mirror has its name"
+                                        : "it was not started"));
+            }
+        }
+        return warnings;
+    }
+
+    private void dryRun(Stop stop, StopRequest request, List<LocalTopic> selected, List<String> warnings) {
+        List<LocalTopic> topics =
+                selected.stream().filter(topic -> admit(stop, topic)).toList();
+        stop.already().forEach(topic -> stop.results().add(new TopicResult(topic, (short) 0, "it is stopped already")));
+        BiConsumer<Map<MirrorPart, EndOffsets.End>, List<String>> report = (ends, found) -> {
+            if (!stop.answer().isDone()) {
+                warnings.addAll(found);
+                topics.forEach(topic -> stop.results()
+                        .add(new TopicResult(
+                                topic.name(),
+                                (short) 0,
+                                forecast(topic, ends, stop.permits().contains(Permit.DRAIN)))));
+                stop.answer().complete(stop.results());
+            }
+        };
+        Runnable unreachable = () -> report.accept(
+                Map.of(), List.of("the source did not respond; a stop works without it, a drain does not"));
+        mirror.turns().after(DRY_RUN_MS, unreachable);
+        running.source()
+                .metadata(
+                        request.hasPatterns()
+                                ? null
+                                : topics.stream().map(LocalTopic::name).toList(),
+                        metadata -> EndOffsets.read(
+                                running.source(),
+                                topics.stream()
+                                        .flatMap(topic -> running.of(topic.name()).stream())
+                                        .toList(),
+                                ends -> report.accept(ends, unmirrored(request, SourceCluster.userTopics(metadata)))),
+                        failure -> unreachable.run());
+    }
+
+    private String forecast(LocalTopic topic, Map<MirrorPart, EndOffsets.End> ends, boolean drain) {
+        List<MirrorPart> parts = running.of(topic.name());
+        LongSummaryStatistics lags = parts.stream()
+                .mapToLong(part -> !ends.containsKey(part)
+                        ? -1
+                        : mirror.local()
+                                .position(part.id)
+                                .map(at -> ends.get(part).offset() - at.endOffset())
+                                .orElse(-1L))
+                .summaryStatistics();
+        List<String> facts = new ArrayList<>();
+        facts.add((drain ? "would become writable once it is drained; " : "would become writable; ")
+                + (lags.getMin() < 0 ? "its lag is not known" : "its lag is " + lags.getSum()));
+        if (parts.stream().anyMatch(part -> mirror.local().openTransaction(part.id) >= 0)) {
+            facts.add(drain ? "open transactions must end first" : "open transactions would be aborted");
+        }
+        facts.addAll(running.receipts().differences(topic));
+        return String.join("; ", facts);
     }
 
     /** One record for all. */
@@ -199,7 +271,10 @@ final class StopCommands {
                 .onLoop(
                         mirror.cluster().setDesired(mirror.name(), toStop, Desired.STOPPED, stop.permits()),
                         done -> await(stop),
-                        stop.answer()::completeExceptionally);
+                        failure -> {
+                            toStop.forEach(topic -> running.of(topic).forEach(part -> part.drainedAt = null));
+                            stop.answer().completeExceptionally(failure);
+                        });
     }
 
     private void await(Stop stop) {
@@ -278,5 +353,9 @@ final class StopCommands {
     void close(Refused why) {
         stops.forEach(stop -> stop.answer().completeExceptionally(why));
         stops.clear();
+        drains.forEach((answer, run) -> {
+            run.cancel();
+            answer.completeExceptionally(why);
+        });
     }
 }

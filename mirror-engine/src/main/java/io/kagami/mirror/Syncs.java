@@ -51,14 +51,22 @@ final class Syncs {
 
     /** One whole round of each; {@code done} gets what they could not do for these topics. */
     void now(Collection<String> topics, Consumer<List<String>> done) {
-        configs.now(() -> groups.now(() -> {
-            List<String> problems = new ArrayList<>();
-            configSync.problems(topics).forEach(text -> problems.add("configs: " + text));
-            if (groups.error() != null) {
-                problems.add("groups: " + groups.error());
-            }
-            done.accept(problems);
-        }));
+        configs.now(() -> groups.now(() -> done.accept(problems(topics))));
+    }
+
+    /** What the last rounds could not do for these topics. */
+    List<String> problems(Collection<String> topics) {
+        List<String> problems = new ArrayList<>();
+        configSync.problems(topics).forEach(text -> problems.add("configs: " + text));
+        if (groups.error() != null) {
+            problems.add("groups: " + groups.error());
+        }
+        return problems;
+    }
+
+    /** What applications would find different on the destination for this topic. It stays valid after the topic has stopped, for the receipt. */
+    List<String> differences(String topic) {
+        return configSync.differences(topic);
     }
 
     /** Since the last sync of groups that could do all, in ms; -1 when there was none. */

@@ -38,6 +38,9 @@ final class Takeover {
     private final List<LocalOnly> unrelated = new ArrayList<>();
     private int open;
 
+    /** What the permits allow to be truncated; a dry run reports it. */
+    private final List<LocalOnly> permitted = new ArrayList<>();
+
     /** Offsets of one partition that are in the way, [from, end), and what else is known of them. */
     private record LocalOnly(int partition, long from, long end, String detail) {
         String text() {
@@ -115,6 +118,7 @@ final class Takeover {
     private void look(MirrorPartition id, Position at, Optional<LastPosition> bound) {
         if (bound.isEmpty()) {
             if (permits.contains(Permit.FROM_SCRATCH)) {
+                permitted.add(new LocalOnly(id.partition(), at.startOffset(), at.endOffset(), ""));
                 finishedOne();
             } else {
                 wouldCut(unrelated, id, at, at.startOffset(), "");
@@ -134,6 +138,9 @@ final class Takeover {
                         }
                     });
                     return;
+                }
+                if (from < at.endOffset()) {
+                    permitted.add(new LocalOnly(id.partition(), from, at.endOffset(), ""));
                 }
             } else if (found instanceof Found.NoAnswer no) {
                 problems.add("partition " + id.partition() + ": the source could not be asked: " + no.text());
@@ -229,6 +236,14 @@ final class Takeover {
     }
 
     private void adopt() {
+        if (permits.contains(Permit.DRY_RUN)) {
+            String loss = permits.contains(Permit.RECOPY)
+                    ? "all its records would be truncated and copied again"
+                    : permitted.isEmpty() ? "no record would be truncated" : told(permitted, "would be truncated");
+            done.accept(
+                    TopicStarter.result(topic.name(), (short) 0, "the existing topic would become read-only; " + loss));
+            return;
+        }
         source.onLoop(
                 mirror.cluster().adoptMirrorTopic(mirror.name(), topic.name(), topic.topicId(), permits),
                 adopted -> done.accept(TopicStarter.ok(topic.name())),

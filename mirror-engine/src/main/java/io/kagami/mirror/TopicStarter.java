@@ -255,7 +255,7 @@ final class TopicStarter {
             ClusterMetadata.Topic topic, Map<String, String> configs, Set<Permit> permits, Consumer<TopicResult> done) {
         Optional<LocalTopic> local = mirror.cluster().topic(topic.name());
         if (local.isEmpty()) {
-            create(topic, configs, done);
+            create(topic, configs, permits.contains(Permit.DRY_RUN), done);
             return;
         }
         LocalTopic here = local.get();
@@ -275,7 +275,8 @@ final class TopicStarter {
                         "it is mirrored already; kagami mirrors --recover --mirror " + mirror.name() + " --topics "
                                 + topic.name() + " --recopy copies it anew"));
             } else {
-                done.accept(ok(topic.name()));
+                done.accept(result(
+                        topic.name(), (short) 0, permits.contains(Permit.DRY_RUN) ? "it is mirrored already" : null));
             }
             return;
         }
@@ -295,7 +296,8 @@ final class TopicStarter {
         new Takeover(mirror, source, sourceMirrors, cuts, topic, here, permits, done).begin();
     }
 
-    private void create(ClusterMetadata.Topic topic, Map<String, String> configs, Consumer<TopicResult> done) {
+    private void create(
+            ClusterMetadata.Topic topic, Map<String, String> configs, boolean dryRun, Consumer<TopicResult> done) {
         Map<Integer, Integer> epochs = new HashMap<>();
         for (PartitionInfo info : topic.partitions()) {
             String refusal = EpochFence.refusal(info.leaderEpoch());
@@ -304,6 +306,14 @@ final class TopicStarter {
                 return;
             }
             epochs.put(info.partition(), EpochFence.initial(info.leaderEpoch()));
+        }
+        if (dryRun) {
+            done.accept(result(
+                    topic.name(),
+                    (short) 0,
+                    "would be created with " + epochs.size() + (epochs.size() == 1 ? " partition" : " partitions")
+                            + (configs.isEmpty() ? "" : " and the configs " + configs)));
+            return;
         }
         source.onLoop(
                 mirror.cluster().createMirrorTopic(mirror.name(), topic.name(), topic.topicId(), epochs, configs),

@@ -155,8 +155,8 @@ class MutantTest {
                     "the log start follows beyond the log end",
                     "log start past",
                     3,
-                    in(DataPath.class, "part.sourceStart > part.reached(at.endOffset())", "false"),
-                    in(DataPath.class, "Math.min(part.sourceStart, at.endOffset())", "part.sourceStart")),
+                    in(LogStartFollower.class, "part.sourceStart > part.reached(at.endOffset())", "false"),
+                    in(LogStartFollower.class, "Math.min(part.sourceStart, at.endOffset())", "part.sourceStart")),
             mutant(
                     "a raise can lower the leader epoch",
                     "E, epochs",

@@ -219,12 +219,16 @@ final class SimClient implements ClusterClient {
                 ListOffsetsTopicResponse topic = new ListOffsetsTopicResponse().setName(t.name());
                 t.partitions().forEach(p -> {
                     SimSourceLog log = log(t.name(), p.partitionIndex(), node);
-                    Errors error = leaderError(log, node, p.currentLeaderEpoch());
+                    Errors error = source.refusal(leaderError(log, node, p.currentLeaderEpoch()));
+                    boolean latest = p.timestamp() == -1;
+                    if (error == Errors.NONE && latest && log.hidden > 0) {
+                        error = Errors.OFFSET_NOT_AVAILABLE; // KIP-207
+                    }
                     topic.partitions()
                             .add(new ListOffsetsPartitionResponse()
                                     .setPartitionIndex(p.partitionIndex())
                                     .setErrorCode(error.code())
-                                    .setOffset(error == Errors.NONE ? log.start : -1));
+                                    .setOffset(error != Errors.NONE ? -1 : latest ? log.end : log.start));
                 });
                 body.topics().add(topic);
             });

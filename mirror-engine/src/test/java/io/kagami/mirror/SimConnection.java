@@ -142,6 +142,14 @@ final class SimConnection implements Connection {
                 return;
             }
         }
+        if (source.throttleMs > 0 && sim.chance(source.emptied)) {
+            answer(
+                    future,
+                    body.setSessionId(request.sessionEpoch() <= 0 ? 0 : sessionId)
+                            .setThrottleTimeMs(source.throttleMs),
+                    60);
+            return;
+        }
         int size = 100;
         int left = request.maxBytes();
         boolean full = request.sessionEpoch() <= 0;
@@ -248,7 +256,7 @@ final class SimConnection implements Connection {
             return data.setErrorCode((byName ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.UNKNOWN_TOPIC_ID).code());
         }
         SimSourceLog log = topic.partitions.get(key.partition()).at(node.id());
-        Errors error = SimClient.leaderError(log, node.id(), asked.currentLeaderEpoch());
+        Errors error = source.refusal(SimClient.leaderError(log, node.id(), asked.currentLeaderEpoch()));
         if (error != Errors.NONE) {
             if (sim.chance(0.5)) {
                 data.currentLeader().setLeaderId(log.leader).setLeaderEpoch(log.epoch);

@@ -53,6 +53,10 @@ final class SimSource {
     /** A quota: what every answer asks to wait. */
     int throttleMs;
 
+    /** Share of fetch responses that a quota leaves empty (KIP-219). */
+    double emptied;
+    /** The error of Fetch and ListOffsets for partitions that would be served. */
+    Errors refused = Errors.NONE;
     /** Fetches so far. */
     int fetches;
     /** When somebody asked and nobody answered. */
@@ -102,6 +106,10 @@ final class SimSource {
         String partition = name + "-" + topic.partitions.size();
         topic.partitions.add(
                 new SimSourceLog(sim, partition, 1 + sim.random.nextInt(nodes.size()), sim.random.nextInt(5)));
+    }
+
+    Errors refusal(Errors leaderError) {
+        return leaderError == Errors.NONE ? refused : leaderError;
     }
 
     SimSourceLog randomLog() {

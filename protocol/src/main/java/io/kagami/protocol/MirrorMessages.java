@@ -40,7 +40,10 @@ public final class MirrorMessages {
      * @param options what the operator allows beyond the usual, such as {@code truncate-local}
      */
     public record MirrorTopicsRequest(String mirror, List<String> topics, List<String> exclude, List<String> options)
-            implements Body {}
+            implements Body {
+        /** Begins the option of a drain that gives its timeout in milliseconds. */
+        public static final String TIMEOUT_OPTION = "timeout-ms=";
+    }
 
     /** Answer of Create, Delete, Start, Stop, Pause, Resume. {@code warnings} are sentences for the operator. */
     public record MirrorResponse(short errorCode, String errorMessage, List<TopicResult> topics, List<String> warnings)

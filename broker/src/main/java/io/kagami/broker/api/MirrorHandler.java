@@ -7,9 +7,11 @@ import io.kagami.broker.net.Session;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.MirrorEngine;
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorError;
@@ -80,11 +82,9 @@ public final class MirrorHandler {
                 PrivateApi.START_MIRROR_TOPICS.key(),
                 topics(
                         PrivateApi.START_MIRROR_TOPICS,
-                        EnumSet.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY),
+                        EnumSet.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY, Permit.DRY_RUN),
                         engine::start));
-        handlers.put(
-                PrivateApi.STOP_MIRROR_TOPICS.key(),
-                topics(PrivateApi.STOP_MIRROR_TOPICS, EnumSet.of(Permit.FORCE, Permit.DRAIN), engine::stop));
+        handlers.put(PrivateApi.STOP_MIRROR_TOPICS.key(), changing(PrivateApi.STOP_MIRROR_TOPICS, this::stop));
         handlers.put(
                 PrivateApi.PAUSE_MIRROR_TOPICS.key(),
                 topics(
@@ -115,22 +115,54 @@ public final class MirrorHandler {
 
     private Handler topics(PrivateApi api, Set<Permit> possible, TopicsCall call) {
         return changing(api, body -> {
-            MirrorTopicsRequest request = (MirrorTopicsRequest) body;
-            if (request.topics().isEmpty()) {
-                throw new Refused(Errors.INVALID_REQUEST.code(), "No topics were named: give names, patterns or all.");
-            }
-            return call.run(request.mirror(), request.topics(), request.exclude(), permits(api, request, possible))
-                    .thenApply(results -> {
-                        List<TopicResult> sorted = new ArrayList<>(results);
-                        sorted.sort(Comparator.comparing(TopicResult::topic));
-                        return new MirrorResponse((short) 0, null, sorted, List.of());
-                    });
+            MirrorTopicsRequest request = withTopics(body);
+            return call.run(
+                            request.mirror(),
+                            request.topics(),
+                            request.exclude(),
+                            permits(api, request.options(), possible))
+                    .thenApply(results -> sorted(results, List.of()));
         });
     }
 
-    private static Set<Permit> permits(PrivateApi api, MirrorTopicsRequest request, Set<Permit> possible) {
-        Set<Permit> permits = EnumSet.noneOf(Permit.class);
+    private CompletionStage<MirrorResponse> stop(Body body) {
+        MirrorTopicsRequest request = withTopics(body);
+        List<String> options = new ArrayList<>();
+        long timeoutMs = Drain.WAIT_MS;
         for (String option : request.options()) {
+            if (option.matches(MirrorTopicsRequest.TIMEOUT_OPTION + "\\d{1,9}")) {
+                timeoutMs = Long.parseLong(option.substring(MirrorTopicsRequest.TIMEOUT_OPTION.length()));
+            } else {
+                options.add(option);
+            }
+        }
+        Set<Permit> permits =
+                permits(PrivateApi.STOP_MIRROR_TOPICS, options, EnumSet.of(Permit.FORCE, Permit.DRAIN, Permit.DRY_RUN));
+        return engine.stop(request.mirror(), new StopRequest(request.topics(), request.exclude(), permits, timeoutMs))
+                .thenApply(response -> sorted(response.topics(), response.warnings()));
+    }
+
+    private static MirrorTopicsRequest withTopics(Body body) {
+        MirrorTopicsRequest request = (MirrorTopicsRequest) body;
+        if (request.topics().isEmpty()) {
+            throw new Refused(Errors.INVALID_REQUEST.code(), "No topics were named: give names, patterns or all.");
+        }
+        return request;
+    }
+
+    private static MirrorResponse sorted(List<TopicResult> results, List<String> warnings) {
+        return new MirrorResponse(
+                (short) 0,
+                null,
+                results.stream()
+                        .sorted(Comparator.comparing(TopicResult::topic))
+                        .toList(),
+                warnings);
+    }
+
+    private static Set<Permit> permits(PrivateApi api, List<String> options, Set<Permit> possible) {
+        Set<Permit> permits = EnumSet.noneOf(Permit.class);
+        for (String option : options) {
             Permit permit;
             try {
                 permit = Permit.of(option);

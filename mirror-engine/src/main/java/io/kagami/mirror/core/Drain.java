@@ -12,7 +12,7 @@ package io.kagami.mirror.core;
 public record Drain(long sourceEnd, long stillSinceMs, long measuredAtMs, String reason) {
     /** The source's end has to stand still for so long. */
     public static final long STILL_MS = 5_000;
-    /** After this a drain that is not done is refused. */
+    /** The default timeout. */
     public static final long WAIT_MS = 30_000;
 
     public static final Drain BEGIN = new Drain(-1, -1, -1, "it was not looked at yet");
@@ -39,7 +39,14 @@ public record Drain(long sourceEnd, long stillSinceMs, long measuredAtMs, String
         }
         long since = stillSinceMs < 0 || end != sourceEnd ? measured : stillSinceMs;
         boolean drained = measured - since >= STILL_MS;
-        return new Drain(end, since, measured, drained ? null : "the source is still being written to");
+        return new Drain(
+                end,
+                since,
+                measured,
+                drained
+                        ? null
+                        : "the source is still being written to, or has not been idle for " + STILL_MS / 1000
+                                + " s yet");
     }
 
     public boolean drained() {

@@ -13,7 +13,9 @@ public enum Permit {
     /** Stop only when all is copied and the source's end stands still. */
     DRAIN("drain"),
     /** Take over settings of the source that may remove records here. */
-    ACCEPT_CONFIG("accept-config");
+    ACCEPT_CONFIG("accept-config"),
+    /** Report what the command would do and change nothing. It is never stored. */
+    DRY_RUN("dry-run");
 
     private final String option;
 

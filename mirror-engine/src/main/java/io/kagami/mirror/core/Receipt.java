@@ -8,6 +8,7 @@ import org.apache.kafka.common.Uuid;
  *
  * @param stopId metadata index of the record that asked for the stop
  * @param drained whether the stop waited until everything was copied
+ * @param differences partitions, group offsets and configs that differ from the source's, or are not known to be equal
  */
 public record Receipt(
         String mirror,
@@ -19,7 +20,34 @@ public record Receipt(
         boolean drained,
         boolean forced,
         List<PartitionReceipt> partitions,
-        List<GroupReceipt> groups) {
+        List<GroupReceipt> groups,
+        List<String> differences) {
+    /** A receipt without differences. */
+    public Receipt(
+            String mirror,
+            String topic,
+            Uuid topicId,
+            long stopId,
+            String sourceClusterId,
+            long stoppedAtMs,
+            boolean drained,
+            boolean forced,
+            List<PartitionReceipt> partitions,
+            List<GroupReceipt> groups) {
+        this(
+                mirror,
+                topic,
+                topicId,
+                stopId,
+                sourceClusterId,
+                stoppedAtMs,
+                drained,
+                forced,
+                partitions,
+                groups,
+                List.of());
+    }
+
     /**
      * @param lastMirroredEpoch leader epoch of the last mirrored batch
      * @param lastMirroredOffset end of the mirrored records, exclusive

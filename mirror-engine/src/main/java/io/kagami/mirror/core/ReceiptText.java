@@ -28,7 +28,11 @@ public final class ReceiptText {
         if (receipt.forced()) {
             parts.add("forced");
         }
-        return String.join(", ", parts) + remarks(receipt.partitions());
+        return String.join(", ", parts)
+                + remarks(receipt.partitions())
+                + (receipt.differences().isEmpty()
+                        ? ""
+                        : "; differences from the source: " + String.join("; ", receipt.differences()));
     }
 
     private static String behind(Receipt receipt) {

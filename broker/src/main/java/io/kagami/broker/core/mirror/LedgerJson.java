@@ -90,6 +90,9 @@ public final class LedgerJson {
                 "partitions",
                 receipt.partitions().stream().map(LedgerJson::partition).toList());
         map.put("groups", receipt.groups().stream().map(LedgerJson::group).toList());
+        if (!receipt.differences().isEmpty()) {
+            map.put("differences", receipt.differences());
+        }
         return JsonText.write(map);
     }
 
@@ -184,7 +187,8 @@ public final class LedgerJson {
                                         g.text("group"),
                                         g.integer("partition"),
                                         g.number("offset"),
-                                        g.number("ageMs")))));
+                                        g.number("ageMs"))),
+                        in.texts("differences")));
     }
 
     private static PartitionReceipt readPartition(Fields in) {
@@ -240,6 +244,13 @@ public final class LedgerJson {
 
         boolean flag(String name) {
             return (Boolean) map.get(name);
+        }
+
+        /** Empty if the field is absent. */
+        List<String> texts(String name) {
+            return has(name)
+                    ? ((List<?>) map.get(name)).stream().map(String.class::cast).toList()
+                    : List.of();
         }
 
         <T> T object(String name, Function<Fields, T> how) {

@@ -1,0 +1,111 @@
+package io.kagami.mirror;
+
+import io.kagami.mirror.core.Stall;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.DoubleSupplier;
+
+/** The gauges that tell whether a mirror keeps up. The loop publishes a snapshot, which scrapes read on other threads. */
+final class LagMeters {
+    /**
+     * The lag of some partitions.
+     *
+     * @param offsets a lower bound if any partition is unknown
+     * @param caughtUpAtMs the oldest among the partitions
+     */
+    record Lag(long offsets, int unknownPartitions, long caughtUpAtMs) {
+        static final Lag NONE = new Lag(0, 0, Long.MAX_VALUE);
+
+        Lag plus(Lag other) {
+            return new Lag(
+                    offsets + other.offsets,
+                    unknownPartitions + other.unknownPartitions,
+                    Math.min(caughtUpAtMs, other.caughtUpAtMs));
+        }
+
+        /** 0 only if every partition is known to be caught up. */
+        double gauge() {
+            return offsets == 0 && (unknownPartitions > 0 || equals(NONE)) ? Double.NaN : (double) offsets;
+        }
+    }
+
+    private record Snapshot(boolean sourceUp, Lag total, Map<String, Lag> topics, List<Stall> stalls) {}
+
+    private final MeterRegistry registry;
+    private final Tags tags;
+    private final List<Meter> meters = new ArrayList<>();
+    private final Map<String, Meter> topicMeters = new HashMap<>();
+    private volatile Snapshot snapshot = new Snapshot(false, Lag.NONE, Map.of(), List.of());
+
+    LagMeters(MeterRegistry registry, Tags tags, Turns turns) {
+        this.registry = registry;
+        this.tags = tags;
+        meters.add(gauge("source.up", tags, "1 if the source responds, else 0", () -> snapshot.sourceUp() ? 1 : 0));
+        meters.add(gauge(
+                "lag",
+                tags,
+                "offsets behind the source, including failed and paused partitions; NaN instead of 0 if any lag is unknown",
+                () -> snapshot.total().gauge()));
+        meters.add(gauge(
+                "lag.unknown.partitions",
+                tags,
+                "partitions without a current lag, including failed and paused ones",
+                () -> snapshot.total().unknownPartitions()));
+        meters.add(gauge(
+                "caught.up.age.seconds",
+                tags,
+                "seconds since the slowest partition was last caught up, or since this process began to mirror it",
+                () -> Math.max(0, turns.elapsedMs() - snapshot.total().caughtUpAtMs()) / 1000.0));
+        for (Stall reason : Stall.values()) {
+            meters.add(gauge(
+                    "stalled.partitions",
+                    tags.and("reason", reason.label()),
+                    "partitions that are not caught up and make no progress",
+                    () -> Collections.frequency(snapshot.stalls(), reason)));
+        }
+    }
+
+    private Meter gauge(String name, Tags labels, String help, DoubleSupplier value) {
+        return Gauge.builder("kagami.mirror." + name, value::getAsDouble)
+                .description(help)
+                .tags(labels)
+                .register(registry);
+    }
+
+    void publish(boolean sourceUp, Map<String, Lag> topics, Collection<Stall> stalls) {
+        Map<String, Lag> labelled = new HashMap<>();
+        topics.forEach((topic, lag) -> {
+            String label = topicMeters.containsKey(topic) || topicMeters.size() < MirrorMeters.TOPIC_TAGS_MAX
+                    ? topic
+                    : "(other)";
+            labelled.merge(label, lag, Lag::plus);
+            topicMeters.computeIfAbsent(
+                    label,
+                    name -> gauge(
+                            "topic.lag",
+                            tags.and("topic", name),
+                            "as kagami_mirror_lag, for one topic",
+                            () -> snapshot.topics().getOrDefault(name, Lag.NONE).gauge()));
+        });
+        for (String label : List.copyOf(topicMeters.keySet())) {
+            if (!labelled.containsKey(label)) {
+                registry.remove(topicMeters.remove(label));
+            }
+        }
+        snapshot = new Snapshot(
+                sourceUp, labelled.values().stream().reduce(Lag.NONE, Lag::plus), labelled, List.copyOf(stalls));
+    }
+
+    void close() {
+        meters.forEach(registry::remove);
+        topicMeters.values().forEach(registry::remove);
+    }
+}

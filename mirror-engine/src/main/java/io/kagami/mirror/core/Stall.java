@@ -1,0 +1,30 @@
+package io.kagami.mirror.core;
+
+import java.util.Locale;
+
+/** Why a partition that is behind, or not known to be caught up, makes no progress. */
+public enum Stall {
+    FAILED("the partition has failed; see --describe --failed"),
+    LOG_OFFLINE("the destination log is offline; see the server log"),
+    SOURCE_UNREACHABLE("the source leader does not respond"),
+    ALIGNMENT("the log is not aligned with the source yet"),
+    PRIORITY("it waits for priority.topics to catch up"),
+    NOT_FETCHING("the source has no leader that accepts its fetch requests"),
+    THROTTLED("a source quota or a mirror throttle delays its fetch requests"),
+    NO_DATA("the source returns no usable records for it");
+
+    private final String text;
+
+    Stall(String text) {
+        this.text = text;
+    }
+
+    public String text() {
+        return text;
+    }
+
+    /** The value of the metric label. */
+    public String label() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}
