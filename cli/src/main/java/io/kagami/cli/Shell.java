@@ -6,6 +6,7 @@ import io.kagami.cli.wire.Refused;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Properties;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
@@ -71,7 +72,13 @@ public final class Shell implements Runnable {
         line.setParameterExceptionHandler((wrong, args) -> {
             CommandLine command = wrong.getCommandLine();
             String name = command.getCommandSpec().qualifiedName();
-            screen.err().println(name + ": " + wrong.getMessage());
+            boolean mayShowSecret = wrong instanceof CommandLine.UnmatchedArgumentException
+                    && Stream.of(args).anyMatch(arg -> arg.matches("(?is).*(password|secret|jaas|passphrase).*=.*"));
+            screen.err()
+                    .println(name + ": "
+                            + (mayShowSecret
+                                    ? "Unknown or unmatched arguments, not shown because they may contain a secret. Quote values that have spaces."
+                                    : wrong.getMessage()));
             CommandLine.UnmatchedArgumentException.printSuggestions(wrong, screen.err());
             screen.err().println("Try '" + name + " --help'.");
             return WRONG_USAGE;

@@ -67,6 +67,8 @@ class SecuredSourceIT {
         CertificateAuthority publicCa = new CertificateAuthority(source.dir(), "public-ca");
         Map<String, String> sasl = everyMechanism();
         source.listener("SSL", "SSL", Map.of());
+        source.listener(
+                "EDDSA", "SSL", source.ca().issueEd25519("broker", "localhost").keyStore("PKCS12"));
         source.listener("PUBLIC", "SSL", publicCa.issue("broker", "localhost").keyStore("PKCS12"));
         source.listener("MTLS", "SSL", Map.of("ssl.client.auth", "required"));
         source.listener("SASL_SSL", "SASL_SSL", sasl);
@@ -123,6 +125,15 @@ class SecuredSourceIT {
         kagami.mirrorAs("ANONYMOUS", "tls", source.client("SSL"));
         Fill.everyKindOfBatch(source.plaintext(), "tls", 1, Seed.random("tls"));
         kagami.assertMirrors("tls");
+    }
+
+    @Test
+    void ed25519CertificatesFallBackToTheJdk() throws Exception {
+        kagami.mirrorAs(
+                "CN=ed",
+                "ed-client",
+                source.client("MTLS").with(source.ca().issueEd25519("ed").keyStore("PKCS12")));
+        kagami.mirrorAs("ANONYMOUS", "ed-broker", source.client("EDDSA"));
     }
 
     @Test

@@ -50,16 +50,20 @@ public final class CertificateAuthority {
     }
 
     public KeyMaterial issue(String commonName, String... hosts) throws IOException, GeneralSecurityException {
-        return leaf(commonName, VALIDITY, hosts);
+        return leaf(commonName, newKeys(), VALIDITY, hosts);
     }
 
     public KeyMaterial issueExpired(String commonName, String... hosts) throws IOException, GeneralSecurityException {
-        return leaf(commonName, Duration.ofDays(-1), hosts);
+        return leaf(commonName, newKeys(), Duration.ofDays(-1), hosts);
     }
 
-    private KeyMaterial leaf(String commonName, Duration remaining, String... hosts)
+    public KeyMaterial issueEd25519(String commonName, String... hosts) throws IOException, GeneralSecurityException {
+        return leaf(commonName, KeyPairGenerator.getInstance("Ed25519").generateKeyPair(), VALIDITY, hosts);
+    }
+
+    private KeyMaterial leaf(String commonName, KeyPair subject, Duration remaining, String... hosts)
             throws IOException, GeneralSecurityException {
-        KeyPair subject = newKeys();
+
         X509v3CertificateBuilder builder = builder(commonName, subject, remaining);
         if (hosts.length > 0) {
             GeneralName[] names = Stream.of(hosts)

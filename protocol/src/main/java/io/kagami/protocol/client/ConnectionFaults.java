@@ -57,6 +57,9 @@ final class ConnectionFaults {
                     : "the broker's certificate is not trusted (" + message
                             + "); add its CA to ssl.truststore.location or ssl.truststore.certificates";
         }
+        if (message.contains("KEY_VALUES_MISMATCH")) {
+            return "the private key does not belong to the client certificate; check " + CLIENT_CERTIFICATE;
+        }
         if (message.toLowerCase(Locale.ROOT).matches(".*(certificate|unknown_ca).*")) {
             return "the broker requires a valid client certificate (" + message + "); set " + CLIENT_CERTIFICATE
                     + " to one that it trusts and that has not expired";
@@ -67,7 +70,10 @@ final class ConnectionFaults {
             return "the peer did not complete a TLS handshake; if the listener does not use TLS, set security.protocol to PLAINTEXT or SASL_PLAINTEXT";
         }
         return "the TLS handshake failed (" + message
-                + "); check ssl.enabled.protocols, ssl.cipher.suites and the client certificate";
+                + "); check ssl.enabled.protocols, ssl.cipher.suites and the client certificate"
+                + (message.contains("HANDSHAKE_FAILURE")
+                        ? "; for an Ed25519 broker certificate, set ssl.provider=SunJSSE"
+                        : "");
     }
 
     /**

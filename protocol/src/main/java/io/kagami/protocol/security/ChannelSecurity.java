@@ -9,12 +9,14 @@ public final class ChannelSecurity {
     static final ChannelSecurity PLAINTEXT = new ChannelSecurity(null, null, null);
 
     private final SecuritySettings settings;
+    private final TlsContext contexts;
     private final SslContext tls;
     private final SaslLogin login;
 
-    ChannelSecurity(SecuritySettings settings, SslContext tls, SaslLogin login) {
+    ChannelSecurity(SecuritySettings settings, TlsContext contexts, SaslLogin login) {
         this.settings = settings;
-        this.tls = tls;
+        this.contexts = contexts;
+        this.tls = contexts == null ? null : contexts.current();
         this.login = login;
     }
 
@@ -30,6 +32,11 @@ public final class ChannelSecurity {
     public SslHandler newTlsHandler(ByteBufAllocator allocator, String host, int port) {
         SslHandler handler = tls.newHandler(allocator, host, port);
         handler.setHandshakeTimeoutMillis(0);
+        handler.handshakeFuture().addListener(handshake -> {
+            if (!handshake.isSuccess()) {
+                contexts.handshakeFailed(handshake.cause());
+            }
+        });
         return handler;
     }
 

@@ -70,8 +70,7 @@ public final class ClientSecurity {
             return ChannelSecurity.PLAINTEXT;
         }
         Loaded now = load();
-        return new ChannelSecurity(
-                now.settings(), now.tls() == null ? null : now.tls().current(), now.login());
+        return new ChannelSecurity(now.settings(), now.tls(), now.login());
     }
 
     private synchronized Loaded load() {

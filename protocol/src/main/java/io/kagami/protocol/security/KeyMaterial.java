@@ -14,6 +14,7 @@ import java.security.cert.CertificateFactory;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -76,8 +77,10 @@ final class KeyMaterial {
                         ? certificates(key, content)
                         : open(key, content, SslConfigs.SSL_TRUSTSTORE_PASSWORD_CONFIG);
                 if (store.size() == 0) {
-                    throw new SecurityFault(
-                            key + " has no readable certificate; check the file and set ssl.truststore.password");
+                    throw new SecurityFault(key + " has no readable certificate; "
+                            + (settings.has(SslConfigs.SSL_TRUSTSTORE_PASSWORD_CONFIG)
+                                    ? "import the CA with keytool, or name its PEM file"
+                                    : "set ssl.truststore.password"));
                 }
             }
             TrustManagerFactory factory =
@@ -99,21 +102,22 @@ final class KeyMaterial {
         return store;
     }
 
-    /** Adds the client certificate, if one is configured. */
-    void addKey(SslContextBuilder builder) {
+    /** Adds the client certificate, if one is configured, and returns the algorithms of its keys. */
+    Set<String> addKey(SslContextBuilder builder) {
         if (settings.has(INLINE_KEY)) {
-            addPemKey(builder, INLINE_KEY, read(INLINE_KEY), blocks(INLINE_CHAIN, read(INLINE_CHAIN), "CERTIFICATE"));
-        } else if (settings.has(KEY_STORE)) {
-            byte[] content = read(KEY_STORE);
-            if (isPem(content)) {
-                addPemKey(builder, KEY_STORE, content, blocks(KEY_STORE, content, "CERTIFICATE"));
-            } else {
-                addStoredKey(builder, content);
-            }
+            return addPemKey(
+                    builder, INLINE_KEY, read(INLINE_KEY), blocks(INLINE_CHAIN, read(INLINE_CHAIN), "CERTIFICATE"));
         }
+        if (!settings.has(KEY_STORE)) {
+            return Set.of();
+        }
+        byte[] content = read(KEY_STORE);
+        return isPem(content)
+                ? addPemKey(builder, KEY_STORE, content, blocks(KEY_STORE, content, "CERTIFICATE"))
+                : addStoredKey(builder, content);
     }
 
-    private void addPemKey(SslContextBuilder builder, String key, byte[] pem, InputStream chain) {
+    private Set<String> addPemKey(SslContextBuilder builder, String key, byte[] pem, InputStream chain) {
         String text = new String(pem, StandardCharsets.ISO_8859_1);
         if (text.contains("BEGIN RSA PRIVATE KEY") || text.contains("BEGIN EC PRIVATE KEY")) {
             throw new SecurityFault(
@@ -124,24 +128,32 @@ final class KeyMaterial {
         boolean encrypted = text.contains("BEGIN ENCRYPTED PRIVATE KEY");
         try {
             builder.keyManager(chain, privateKey, encrypted ? settings.text(SslConfigs.SSL_KEY_PASSWORD_CONFIG) : null);
-        } catch (IllegalArgumentException e) {
+            chain.reset();
+            return Set.of(CertificateFactory.getInstance("X.509")
+                    .generateCertificate(chain)
+                    .getPublicKey()
+                    .getAlgorithm());
+        } catch (IllegalArgumentException | GeneralSecurityException | IOException e) {
             throw new SecurityFault(key + " cannot be loaded: " + e.getMessage() + " Check "
-                    + (encrypted ? "ssl.key.password" : "the PEM text"));
+                    + (encrypted ? "ssl.key.password" : "the PEM text") + "; a PEM key must be RSA, DSA or EC");
         }
     }
 
-    private void addStoredKey(SslContextBuilder builder, byte[] content) {
+    private Set<String> addStoredKey(SslContextBuilder builder, byte[] content) {
         String storePassword = SslConfigs.SSL_KEYSTORE_PASSWORD_CONFIG;
         if (!settings.has(storePassword)) {
             throw new SecurityFault(KEY_STORE + " needs " + storePassword);
         }
         try {
             KeyStore store = open(KEY_STORE, content, storePassword);
-            boolean hasKey = false;
+            Set<String> algorithms = new HashSet<>();
             for (String alias : Collections.list(store.aliases())) {
-                hasKey |= store.isKeyEntry(alias);
+                if (store.entryInstanceOf(alias, KeyStore.PrivateKeyEntry.class)
+                        && store.getCertificate(alias) != null) {
+                    algorithms.add(store.getCertificate(alias).getPublicKey().getAlgorithm());
+                }
             }
-            if (!hasKey) {
+            if (algorithms.isEmpty()) {
                 throw new SecurityFault(
                         KEY_STORE + " has no private key; a store of CA certificates belongs in " + TRUST_STORE);
             }
@@ -155,6 +167,7 @@ final class KeyMaterial {
                                             : storePassword)
                             .toCharArray());
             builder.keyManager(factory);
+            return algorithms;
         } catch (UnrecoverableKeyException e) {
             throw new SecurityFault("the key in " + KEY_STORE + " cannot be decrypted; check ssl.key.password");
         } catch (GeneralSecurityException e) {

@@ -10,6 +10,7 @@ import io.netty.util.ReferenceCountUtil;
 import java.security.Provider;
 import java.security.Security;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.apache.kafka.common.config.SslConfigs;
@@ -23,6 +24,7 @@ final class TlsContext {
     private final KeyMaterial material;
     private SslContext context;
     private String version;
+    private volatile boolean boringSslRejected;
 
     TlsContext(SecuritySettings settings) {
         this.settings = settings;
@@ -36,7 +38,7 @@ final class TlsContext {
 
     /** May read files. */
     synchronized SslContext current() {
-        String now = material.version();
+        String now = material.version() + boringSslRejected;
         if (!now.equals(version)) {
             context = build();
             version = now;
@@ -44,22 +46,32 @@ final class TlsContext {
         return context;
     }
 
+    /** BoringSSL offers fewer algorithms than the JDK, for example no Ed25519. If a broker shares none with it, later connections use the JDK. */
+    void handshakeFailed(Throwable error) {
+        if (Causes.rootMessage(error).contains("HANDSHAKE_FAILURE")) {
+            boringSslRejected = true;
+        }
+    }
+
     private SslContext build() {
         List<String> ciphers = settings.list(SslConfigs.SSL_CIPHER_SUITES_CONFIG);
         Provider provider = provider();
+        SslContextBuilder builder = SslContextBuilder.forClient();
+        material.addTrust(builder);
+        boolean unusualKey = !Set.of("RSA", "EC").containsAll(material.addKey(builder));
         // BoringSSL ignores a list of TLS 1.3 cipher suites.
         boolean jdk = provider != null
+                || unusualKey
+                || boringSslRejected
                 || !ciphers.isEmpty()
                 || "jdk".equals(System.getProperty("kagami.tls"))
                 || !OpenSsl.isAvailable();
-        SslContextBuilder builder = SslContextBuilder.forClient()
-                .sslProvider(jdk ? SslProvider.JDK : SslProvider.OPENSSL)
+        builder.sslProvider(jdk ? SslProvider.JDK : SslProvider.OPENSSL)
                 .sslContextProvider(provider)
                 .protocols(protocols())
                 .ciphers(ciphers.isEmpty() ? null : ciphers)
                 .endpointIdentificationAlgorithm(verifiesHostName() ? "HTTPS" : null);
-        material.addTrust(builder);
-        material.addKey(builder);
+
         try {
             SslContext built = builder.build();
             // Cipher suite names are only checked when an engine is created.
