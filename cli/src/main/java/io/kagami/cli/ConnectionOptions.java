@@ -38,10 +38,10 @@ final class ConnectionOptions {
     private ClientConfig config;
 
     Wire connect(Clusters clusters) {
-        return connect(clusters, REQUEST_TIMEOUT);
+        return connect(clusters, Duration.ZERO);
     }
 
-    /** @param patience with an answer, unless the user has set another */
+    /** @param patience the least request timeout, for a command that the server takes long to finish */
     Wire connect(Clusters clusters, Duration patience) {
         ClientOptions options = options(patience);
         try {
@@ -57,14 +57,15 @@ final class ConnectionOptions {
         }
         Map<String, String> values = config.values();
         long requestTimeoutMs = positive(
-                "request.timeout.ms", values.getOrDefault("request.timeout.ms", String.valueOf(patience.toMillis())));
+                "request.timeout.ms",
+                values.getOrDefault("request.timeout.ms", String.valueOf(REQUEST_TIMEOUT.toMillis())));
         return new ClientOptions(
                         bootstrapServers != null
                                 ? bootstrapServers
                                 : List.of(values.getOrDefault("bootstrap.servers", "127.0.0.1:9092")
                                         .split(",")),
                         values.getOrDefault("client.id", "kagami-shell"),
-                        Duration.ofMillis(requestTimeoutMs),
+                        Duration.ofMillis(Math.max(requestTimeoutMs, patience.toMillis())),
                         Duration.ofMillis(Math.min(CONNECT_TIMEOUT_MS, requestTimeoutMs)),
                         -1,
                         FRAME_BYTES_MAX)

@@ -208,6 +208,15 @@ final class MirrorRows {
         return attempt < 0 ? "NonRetryable" : attempt + "/" + row.retryAttemptsMax();
     }
 
+    /** The progress of each drain that is under way. */
+    static List<String> drains(MirrorDescription mirror) {
+        return mirror.syncs().stream()
+                .filter(sync -> sync.name().equals("drain"))
+                .flatMap(sync -> sync.notes().stream())
+                .map(note -> "Draining: " + note)
+                .toList();
+    }
+
     /** What an operator should know beside the table, a line each. */
     static List<String> remarks(MirrorDescription mirror) {
         List<String> remarks = new ArrayList<>();
@@ -215,12 +224,14 @@ final class MirrorRows {
             remarks.add(mirror.sourceStatus());
         }
         oldEnds(mirror).ifPresent(remarks::add);
+        remarks.addAll(drains(mirror));
         for (MirrorSync sync : mirror.syncs()) {
             if (sync.errorMessage() != null) {
                 remarks.add("sync of " + sync.name() + ": " + oneLine(sync.errorMessage()));
-            } else if (sync.state().equals(HELD)) {
-                sync.notes().forEach(note -> remarks.add("sync of " + sync.name() + ": " + oneLine(note)));
             }
+            sync.notes().stream()
+                    .filter(note -> sync.state().equals(HELD) || note.startsWith("differs: "))
+                    .forEach(note -> remarks.add("sync of " + sync.name() + ": " + oneLine(note)));
         }
         long losses = mirror.losses().stream().mapToLong(MirrorLoss::entries).sum();
         if (losses > 0) {

@@ -1,7 +1,6 @@
 package io.kagami.cli;
 
 import io.kagami.cli.view.Json;
-import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Ledger;
 import io.kagami.cli.wire.Refused;
@@ -18,6 +17,7 @@ import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
@@ -25,9 +25,7 @@ import io.kagami.protocol.PrivateApi;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -57,8 +55,9 @@ import picocli.CommandLine.Spec;
 final class MirrorsCommand implements Callable<Integer> {
     private static final String BOOTSTRAP = "bootstrap.servers";
 
-    /** The server itself answers after 30 s of draining, a last sync and 30 s of stopping. */
-    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(100);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);
+    /** After a drain's timeout, the server may take 30 s for the last sync and 30 s for the stop. */
+    private static final Duration STOP_TIME = Duration.ofSeconds(70);
 
     @ArgGroup(multiplicity = "1", heading = "What to do:%n")
     private Action action;
@@ -79,7 +78,9 @@ final class MirrorsCommand implements Callable<Integer> {
         @Option(names = "--resume", description = "Resume paused topics.")
         boolean resume;
 
-        @Option(names = "--stop", description = "Stop mirroring topics; they become ordinary, writable topics.")
+        @Option(
+                names = "--stop",
+                description = "Failover: stop mirroring topics; they become ordinary, writable topics.")
         boolean stop;
 
         @Option(names = "--recover", description = "Run the failed check of failed partitions again.")
@@ -156,9 +157,20 @@ final class MirrorsCommand implements Callable<Integer> {
     @Option(
             names = "--drain",
             description =
-                    "With --stop: only when everything is copied and the source stands still; waits for it, at most"
-                            + " 30 s.")
+                    "With --stop: a planned move. Waits until the source is idle and confirms that all records, group offsets and configs have arrived.")
     private boolean drain;
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "TIME",
+            converter = TimeoutConverter.class,
+            description = "With --drain: how long to wait, in seconds or as 90s, 5m, 2h (default: 30s).")
+    private Duration timeout;
+
+    @Option(
+            names = "--dry-run",
+            description = "With --start, --stop or --delete: list what would happen, and change nothing.")
+    private boolean dryRun;
 
     @Option(
             names = "--force",
@@ -201,7 +213,9 @@ final class MirrorsCommand implements Callable<Integer> {
         Map<String, String> configs = action.create ? configs() : Map.of();
         Predicate<String> shown =
                 action.describe || action.receipt || watchSeconds != null ? topicFilter() : topic -> true;
-        try (Wire wire = action.stop ? connection.connect(clusters, STOP_TIMEOUT) : connection.connect(clusters)) {
+        try (Wire wire = action.stop
+                ? connection.connect(clusters, drainTimeout().plus(STOP_TIME))
+                : connection.connect(clusters)) {
             if (action.list) {
                 return list(wire);
             }
@@ -250,6 +264,11 @@ final class MirrorsCommand implements Callable<Integer> {
         require(begins || !recopy, "--recopy goes with --start or --recover");
         require(action.recover || !acceptConfig, "--accept-config goes with --recover");
         require(action.stop || !drain, "--drain goes with --stop");
+        require(drain || timeout == null, "--timeout goes with --stop --drain");
+        require(
+                action.start || action.stop || action.delete || !dryRun,
+                "--dry-run goes with --start, --stop or --delete");
+        require(!dryRun || watchSeconds == null, "--dry-run and --watch exclude each other");
         require(action.stop || !force, "--force goes with --stop");
         require(!drain || !force, "--drain and --force exclude each other");
         require(action.describe || !failed, "--failed goes with --describe");
@@ -300,6 +319,12 @@ final class MirrorsCommand implements Callable<Integer> {
             screen.err().println("No topic of mirror " + mirror + " has been stopped.");
         } else {
             print(LedgerRows.receipts(last.values()).lines());
+            last.forEach((topic, receipt) -> {
+                if (receipt.get("differences") instanceof List<?> differences) {
+                    differences.forEach(
+                            text -> screen.out().println(Printable.text(topic + " differs from the source: " + text)));
+                }
+            });
             screen.err()
                     .println("MIRRORED-TO is the end of what came from the source; END-OFFSET counts the markers, too,"
                             + " that the stop wrote behind it.");
@@ -379,6 +404,9 @@ final class MirrorsCommand implements Callable<Integer> {
         if (action.create) {
             return create(wire, configs);
         }
+        if (action.delete && dryRun) {
+            return output().print(deleteForecast(wire), "Deleted");
+        }
         if (action.delete) {
             return result(wire, PrivateApi.DELETE_CLUSTER_MIRROR, new DeleteClusterMirrorRequest(mirror), "Deleted");
         }
@@ -395,57 +423,51 @@ final class MirrorsCommand implements Callable<Integer> {
         if (action.recover) {
             return result(wire, PrivateApi.RECOVER_MIRROR_TOPICS, request, "Recovering");
         }
-        if (!drain) {
+        if (!drain || dryRun) {
             return result(wire, PrivateApi.STOP_MIRROR_TOPICS, request, "Stopped");
         }
         screen.err()
-                .println(
-                        "Waiting until everything is copied and the source has not been written to for 5 s; at most 30 s.");
+                .println("Waiting until everything is copied and the source has not been written to for 5 s; at most "
+                        + drainTimeout().toSeconds() + " s. Ctrl-C does not cancel the drain; --pause does.");
         Supplier<MirrorResponse> stop = () -> changed(wire, PrivateApi.STOP_MIRROR_TOPICS, request);
-        MirrorResponse answer = json
-                ? stop.get()
+        MirrorResponse answer = json || !screen.live()
+                ? DrainProgress.during(stop, screen, () -> connection.connect(clusters), mirror)
                 : Watch.during(stop, screen, () -> connection.connect(clusters), mirror, topicFilter());
-        return result(answer, "Stopped");
+        return output().print(answer, "Stopped");
+    }
+
+    private Duration drainTimeout() {
+        return timeout == null ? DRAIN_TIMEOUT : timeout;
+    }
+
+    private MirrorResult output() {
+        return new MirrorResult(screen, mirror, json, action.create || action.delete, dryRun);
+    }
+
+    private MirrorResponse deleteForecast(Wire wire) {
+        List<String> active = new ArrayList<>();
+        List<TopicResult> kept = new ArrayList<>();
+        for (MirrorTopicDescription topic :
+                described(wire, mirrorNames()).get(0).topics()) {
+            if (topic.desiredState().equals("STOPPED")
+                    && topic.partitions().stream()
+                            .allMatch(partition -> partition.state().equals("STOPPED"))) {
+                kept.add(new TopicResult(topic.topic(), (short) 0, "would stay, with its records and its receipt"));
+            } else {
+                active.add(topic.topic());
+            }
+        }
+        return active.isEmpty()
+                ? new MirrorResponse((short) 0, null, kept, List.of())
+                : new MirrorResponse(
+                        MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code(),
+                        "it would not be deleted; stop these topics first: " + String.join(", ", active),
+                        List.of(),
+                        List.of());
     }
 
     private int result(Wire wire, PrivateApi api, Body request, String did) {
-        return result(changed(wire, api, request), did);
-    }
-
-    private int result(MirrorResponse answer, String did) {
-        answer.warnings().forEach(warning -> screen.err().println("Warning: " + warning));
-        List<String> done = new ArrayList<>();
-        List<TopicResult> refused = new ArrayList<>();
-        for (TopicResult topic : answer.topics()) {
-            if (topic.errorCode() == 0) {
-                done.add(topic.topic());
-            } else {
-                refused.add(topic);
-            }
-        }
-        boolean ok = answer.errorCode() == 0 && refused.isEmpty();
-        if (json) {
-            print(List.of(Json.write(resultJson(answer, ok))));
-        }
-        if (answer.errorCode() != 0) {
-            throw new Refused("Mirror " + mirror + ": " + Wire.sentence(answer.errorCode(), answer.errorMessage()));
-        }
-        for (TopicResult topic : refused) {
-            screen.err()
-                    .println("kagami: topic " + topic.topic() + ": "
-                            + Wire.sentence(topic.errorCode(), topic.errorMessage()));
-        }
-        if (!json && (!done.isEmpty() || action.create || action.delete)) {
-            screen.out().println(sentence(did, done));
-            answer.topics().stream()
-                    .filter(topic -> topic.errorCode() == 0 && topic.errorMessage() != null)
-                    .forEach(topic -> screen.out().println("  " + topic.topic() + ": " + topic.errorMessage()));
-        } else if (!json && refused.isEmpty()) {
-            screen.err()
-                    .println("No topic matches; none was " + did.toLowerCase(Locale.ROOT) + " in mirror " + mirror
-                            + ".");
-        }
-        return ok ? Shell.DONE : Shell.FAILED;
+        return output().print(changed(wire, api, request), did);
     }
 
     /** A mirror may be created while its source is down, so connection faults are warnings. */
@@ -453,11 +475,11 @@ final class MirrorsCommand implements Callable<Integer> {
         MirrorResponse response =
                 changed(wire, PrivateApi.CREATE_CLUSTER_MIRROR, new CreateClusterMirrorRequest(mirror, configs));
         if (response.errorCode() != 0 || !json) {
-            result(response, "Created");
+            output().print(response, "Created");
         }
         SourceReport report = SourceReport.of(wire, mirror);
         if (json) {
-            Map<String, Object> result = resultJson(response, true);
+            Map<String, Object> result = output().resultJson(response, true);
             report.addTo(result, response.warnings());
             print(List.of(Json.write(result)));
         }
@@ -477,35 +499,6 @@ final class MirrorsCommand implements Callable<Integer> {
         }
     }
 
-    private String sentence(String did, List<String> done) {
-        if (action.create || action.delete) {
-            return did + " mirror " + mirror + ".";
-        }
-        return did + " " + Numbers.of(done.size(), "topic") + " in mirror " + mirror + ": " + String.join(", ", done);
-    }
-
-    private Map<String, Object> resultJson(MirrorResponse answer, boolean ok) {
-        List<Map<String, Object>> results = new ArrayList<>();
-        for (TopicResult topic : answer.topics()) {
-            Map<String, Object> map = new LinkedHashMap<>();
-            map.put("topic", topic.topic());
-            map.put("error", topic.errorCode() == 0 ? null : Wire.errorName(topic.errorCode()));
-            map.put("errorMessage", topic.errorCode() == 0 ? null : topic.errorMessage());
-            if (topic.errorCode() == 0 && topic.errorMessage() != null) {
-                map.put("note", topic.errorMessage());
-            }
-            results.add(map);
-        }
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("mirror", mirror);
-        map.put("ok", ok);
-        map.put("error", answer.errorCode() == 0 ? null : Wire.errorName(answer.errorCode()));
-        map.put("errorMessage", answer.errorMessage());
-        map.put("topics", results);
-        map.put("warnings", answer.warnings());
-        return map;
-    }
-
     private List<String> options() {
         List<String> options = new ArrayList<>();
         add(options, truncateLocal, "truncate-local");
@@ -514,6 +507,11 @@ final class MirrorsCommand implements Callable<Integer> {
         add(options, acceptConfig, "accept-config");
         add(options, drain, "drain");
         add(options, force, "force");
+        add(options, dryRun, "dry-run");
+        add(
+                options,
+                timeout != null,
+                MirrorTopicsRequest.TIMEOUT_OPTION + drainTimeout().toMillis());
         return options;
     }
 

@@ -143,6 +143,41 @@ class MirrorsCommandTest {
     }
 
     @Test
+    void aDryRunAndATimeoutAreSentAsOptions() {
+        shell.cluster.answers.put(
+                PrivateApi.STOP_MIRROR_TOPICS,
+                new MirrorResponse(
+                        (short) 0, null, List.of(new TopicResult("s1", (short) 0, "its lag is 3")), List.of()));
+        assertThat(shell.run(
+                        "mirrors --stop --mirror m --topics s[0-9]{1,2},t --drain --timeout 2m --dry-run".split(" ")))
+                .isZero();
+        assertThat(shell.cluster.asked)
+                .containsExactly(new MirrorTopicsRequest(
+                        "m", List.of("s[0-9]{1,2}", "t"), List.of(), List.of("drain", "dry-run", "timeout-ms=120000")));
+        assertThat(shell.out()).startsWith("Dry run, nothing was changed.").contains("s1: its lag is 3");
+        assertThat(shell.run("mirrors --stop --mirror m --topics t --drain --timeout 25h".split(" ")))
+                .isEqualTo(2);
+        assertThat(shell.run("mirrors --pause --mirror m --topics t --dry-run".split(" ")))
+                .isEqualTo(2);
+    }
+
+    @Test
+    void aDryRunOfDeleteOnlyDescribes() {
+        shell.cluster.answers.put(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, source("connected"));
+        assertThat(shell.run("mirrors --delete --mirror m --dry-run".split(" ")))
+                .isZero();
+        assertThat(shell.cluster.asked).singleElement().isInstanceOf(DescribeClusterMirrorsRequest.class);
+    }
+
+    @Test
+    void aUsageErrorDoesNotEchoAPassword() {
+        assertThat(shell.run("configs --alter --topic t --add-config sasl.jaas.config=M required password=hunter2"
+                        .split(" ")))
+                .isEqualTo(2);
+        assertThat(shell.err()).contains("Quote values").doesNotContain("hunter2");
+    }
+
+    @Test
     void startNamesWhatItStarted() {
         shell.cluster.answers.put(
                 PrivateApi.START_MIRROR_TOPICS,

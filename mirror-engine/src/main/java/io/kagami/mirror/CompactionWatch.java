@@ -86,7 +86,7 @@ final class CompactionWatch {
         String value = mirror.cluster()
                 .configs(topic)
                 .getOrDefault(RETENTION, mirror.cluster().configDefault(RETENTION));
-        return value == null ? Long.MAX_VALUE : Long.parseLong(value.strip());
+        return value == null ? Long.MAX_VALUE : Long.parseLong(value.trim());
     }
 
     private void declare(MirrorPart part, Position at, Completeness since, long nowMs) {

@@ -180,6 +180,11 @@ final class StopCommands {
                             "it was not drained in " + request.timeoutMs() / 1000 + " s and is still mirrored: "
                                     + reason)));
             warnings.addAll(unmirrored(request, result.sourceTopics()));
+            if (!result.drained().isEmpty()
+                    && !mirror.ledger().count(mirror.name()).isEmpty()) {
+                warnings.add("a drain does not undo earlier losses, and this mirror's ledger has "
+                        + mirror.ledger().count(mirror.name()) + "; see kagami ledger --mirror " + mirror.name());
+            }
             record(stop, result.drained());
         });
         drains.put(stop.answer(), run);

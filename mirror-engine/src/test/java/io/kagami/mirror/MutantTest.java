@@ -24,6 +24,17 @@ class MutantTest {
 
     private static final List<Mutant> ALL = List.of(
             mutant(
+                    "an empty throttled response counts as a measurement",
+                    "Z, a lag",
+                    1,
+                    in(SourceFetcher.class, "body.throttleTimeMs() > 0 && body.responses().isEmpty()", "false")),
+            mutant(
+                    "a drain trusts the partitions that it knows",
+                    "A, after a drain",
+                    1,
+                    in(DrainRun.class, "onSource.partitions().size() != parts.size()", "false"),
+                    in(DrainRun.class, "source.partitions(topic.name()) > topic.partitions()", "false")),
+            mutant(
                     "checksums of batches are not looked at",
                     "B, every",
                     4,

@@ -6,9 +6,12 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +29,7 @@ class SimWorld {
     final SimLedger ledger;
     final SimGroups groups;
     final SimSynced synced;
+    final Claims claims = new Claims(this);
     /** Of the process that runs. */
     FlightBudget budget = new FlightBudget(OPTIONS.inFlightBytesMax());
 
@@ -137,6 +141,21 @@ class SimWorld {
         MirrorCommands commands = mirror.commands();
         turns.post(() -> commands.stop(List.of(words), List.of(), permits, answer));
         return answer;
+    }
+
+    /** Runs a stop to its end, or for at most two minutes; {@code meanwhile} runs first. */
+    MirrorResponse stop(StopRequest request, Runnable meanwhile) {
+        CompletableFuture<List<TopicResult>> answer = new CompletableFuture<>();
+        List<String> warnings = new ArrayList<>();
+        MirrorCommands commands = mirror.commands();
+        turns.post(() -> commands.stop(request, warnings, answer));
+        meanwhile.run();
+        for (int step = 0; step < 600 && !answer.isDone(); step++) {
+            run(200);
+        }
+        assertThat(answer).as("the stop has ended").isDone();
+        return new MirrorResponse(
+                (short) 0, null, answer.isCompletedExceptionally() ? List.of() : answer.join(), warnings);
     }
 
     /** A failure with all that is needed to understand it. */

@@ -6,18 +6,22 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Everything at once: a seed picks which troubles exist in its world and how often each comes, lets them happen, and in the end heals all and
@@ -57,7 +61,10 @@ final class Swarm {
         ALLOW_UNCLEAN,
         WRITE_HERE,
         COMMIT_THERE,
-        COMMIT_HERE
+        COMMIT_HERE,
+        REFUSE,
+        MOVE_GROUP,
+        DELETE_GROUP
     }
 
     private final SimWorld world;
@@ -65,6 +72,7 @@ final class Swarm {
     private final SimSource source;
     private final SimBroker broker;
     private final List<Trouble> troubles = new ArrayList<>();
+    private final Set<String> stopRequested = new HashSet<>();
     private long deletedMs;
 
     private Swarm(long seed, boolean tells) {
@@ -82,6 +90,7 @@ final class Swarm {
         }
         source.fetchVersion = List.of(10, 12, 17, 17).get(choice.nextInt(4));
         source.lies = rate(choice);
+        source.emptied = choice.nextInt(4) * 0.3;
         source.flips = rate(choice);
         if (choice.nextInt(3) == 0) {
             world.configs.put("bad.batch.policy", "quarantine");
@@ -135,9 +144,15 @@ final class Swarm {
     private void live() {
         topic("t0");
         topic("t1");
+        world.claims.recordEnds();
         world.startMirror();
+        int drainAt = sim.random.nextInt(TROUBLES / 2, 3 * TROUBLES / 2);
         for (int i = 0; i < TROUBLES; i++) {
             world.run(sim.random.nextInt(PAUSE_MAX_MS));
+            world.claims.checkLags();
+            if (i == drainAt) {
+                drain("t" + sim.random.nextInt(2));
+            }
             Trouble trouble = troubles.get(sim.random.nextInt(troubles.size()));
             sim.tell(() -> "+ " + trouble);
             happen(trouble);
@@ -150,6 +165,35 @@ final class Swarm {
         }
         broker.auditor.require(Promise.PROGRESS, problem() == null, String.valueOf(problem()));
         broker.auditor.afterEvent();
+        drain("all");
+    }
+
+    /** The source changes just before the drain and in its first seconds, and keeps the faults that it has. */
+    private void drain(String topics) {
+        List<Trouble> changes = List.of(
+                Trouble.PRODUCE,
+                Trouble.NEW_TOPIC,
+                Trouble.QUOTA,
+                Trouble.COMMIT_THERE,
+                Trouble.COMMIT_HERE,
+                Trouble.MOVE_GROUP,
+                Trouble.DELETE_GROUP);
+        Runnable change = () -> changes.stream().filter(each -> sim.chance(0.4)).forEach(this::happen);
+        change.run();
+        // Another stop may be under way, whose result this one would repeat.
+        Set<String> contested = Set.copyOf(stopRequested);
+        sim.tell(() -> "+ drain " + topics);
+        MirrorResponse response =
+                world.stop(new StopRequest(List.of(topics), List.of(), Set.of(Permit.DRAIN), 15_000), () -> {
+                    world.run(sim.random.nextInt(4_800));
+                    change.run();
+                });
+        for (TopicResult result : response.topics()) {
+            stopRequested.add(result.topic());
+            if (result.errorCode() == 0 && !contested.contains(result.topic())) {
+                world.claims.checkDrained(result.topic(), result.errorMessage() + response.warnings());
+            }
+        }
     }
 
     private void topic(String name) {
@@ -191,7 +235,20 @@ final class Swarm {
             case PAUSE, RESUME, STOP, START, RECOVER -> command(trouble, "t" + sim.random.nextInt(3));
             case ALLOW_UNCLEAN -> allowUnclean("t" + sim.random.nextInt(3), sim.chance(0.7));
             case WRITE_HERE, COMMIT_THERE, COMMIT_HERE -> clients(trouble);
+            case REFUSE ->
+                refuse(
+                        source.refused != Errors.NONE
+                                ? Errors.NONE
+                                : sim.chance(0.5) ? Errors.TOPIC_AUTHORIZATION_FAILED : Errors.UNKNOWN_SERVER_ERROR);
+            case MOVE_GROUP -> source.groups.movedTo.put("g" + sim.random.nextInt(2), node);
+            case DELETE_GROUP -> source.groups.committed.remove("g" + sim.random.nextInt(2));
         }
+        world.claims.recordEnds();
+    }
+
+    private void refuse(Errors error) {
+        source.refused = error;
+        source.configsError = sim.chance(0.5) ? error : Errors.NONE;
     }
 
     private void produce(SimSourceLog log) {
@@ -204,6 +261,7 @@ final class Swarm {
         if (log != null) {
             source.elect(log);
             if (sim.chance(0.3)) {
+                world.claims.misreported(log);
                 log.hide(1 + sim.random.nextInt(5), sim.random.nextInt(3000));
             }
         }
@@ -212,6 +270,9 @@ final class Swarm {
     private void lose(Trouble trouble, SimSourceLog log) {
         if (log == null) {
             return;
+        }
+        if (trouble != Trouble.TRIM && trouble != Trouble.CLEAN) {
+            world.claims.misreported(log);
         }
         switch (trouble) {
             case ELECT_UNCLEAN -> source.electUnclean(log);
@@ -292,6 +353,9 @@ final class Swarm {
         CompletableFuture<List<TopicResult>> answer = new CompletableFuture<>();
         MirrorCommands commands = world.mirror.commands();
         List<String> named = List.of(topic);
+        if (trouble == Trouble.STOP) {
+            stopRequested.add(topic);
+        }
         Set<Permit> permits = permits(trouble);
         sim.tell(() -> trouble + " " + topic + " " + permits);
         world.turns.post(() -> {
@@ -377,6 +441,7 @@ final class Swarm {
         source.lies = 0;
         source.flips = 0;
         source.throttleMs = 0;
+        refuse(Errors.NONE);
         source.topics
                 .values()
                 .forEach(topic -> topic.partitions.forEach(log -> {

@@ -15,10 +15,19 @@ class SwarmSimulationTest {
     @Test
     void everyPromiseHoldsAfterEveryEventAndWhatCanBeCopiedIsCopiedInTheEnd() {
         int appends = 0;
+        int drains = 0;
+        int zeroLags = 0;
         boolean chosen = System.getProperty("seed") != null || System.getProperty("seeds") != null;
         for (long seed : chosen ? MirrorSimulationTest.seeds(0) : IN_THE_BUILD) {
-            appends += Swarm.run(seed).broker.appends;
+            SimWorld world = Swarm.run(seed);
+            appends += world.broker.appends;
+            drains += world.claims.drains;
+            zeroLags += world.claims.zeroLags;
         }
         assertThat(appends).isPositive();
+        if (!chosen) {
+            assertThat(drains).as("successful drains that were checked").isGreaterThan(100);
+            assertThat(zeroLags).as("lags of 0 that were checked").isGreaterThan(1000);
+        }
     }
 }

@@ -1,6 +1,7 @@
 package io.kagami.broker.net;
 
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.Response;
 import io.kagami.protocol.codec.MalformedFrame;
@@ -252,6 +253,11 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof IdleStateEvent) {
+            // A drain may take longer than the idle time; its own timeout bounds it.
+            if (!outstanding.isEmpty()
+                    && outstanding.peek().request.api().key() == PrivateApi.STOP_MIRROR_TOPICS.key()) {
+                return;
+            }
             LOG.debug("closing {}: no traffic for the idle time", session);
             close(ctx);
             return;

@@ -1,0 +1,49 @@
+package io.kagami.cli;
+
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
+import io.kagami.protocol.Printable;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** Prints what a drain waits for as plain lines, where no live panel can be drawn. */
+final class DrainProgress {
+    private static final long INTERVAL_SECONDS = 3;
+
+    private DrainProgress() {}
+
+    /** @param connect opens a second connection, since the drain occupies the first */
+    static <T> T during(Supplier<T> drain, Screen screen, Supplier<Wire> connect, String mirror) {
+        CountDownLatch done = new CountDownLatch(1);
+        CompletableFuture<Void> printing = CompletableFuture.runAsync(() -> print(done, screen, connect, mirror));
+        try {
+            return drain.get();
+        } finally {
+            done.countDown();
+            printing.join();
+        }
+    }
+
+    private static void print(CountDownLatch done, Screen screen, Supplier<Wire> connect, String mirror) {
+        try {
+            while (!done.await(INTERVAL_SECONDS, TimeUnit.SECONDS)) {
+                try (Wire wire = connect.get()) {
+                    MirrorRows.drains(MirrorsCommand.described(
+                                            wire,
+                                            new DescribeClusterMirrorsRequest(List.of(mirror), false, null, List.of()))
+                                    .get(0))
+                            .forEach(line -> screen.err().println(Printable.text(line)));
+                }
+            }
+        } catch (Refused e) {
+            screen.err().println("Warning: the progress cannot be shown: " + e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
