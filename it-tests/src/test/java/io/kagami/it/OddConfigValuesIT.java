@@ -11,6 +11,7 @@ import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
+import io.netty.util.ResourceLeakDetector;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -45,10 +46,12 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Odd values of every topic, dynamic broker and mirror key are refused, or the broker keeps serving and restarts. The
- * seed selects each key's values and those in force at a restart. {@code -Dvalues=60 -Drestarts=60} restarts on all.
+ * seed selects a mirror key's values, and the values in force at a restart.
+ * {@code -Dvalues=60 -Drestarts=60} restarts on all.
  */
 class OddConfigValuesIT {
-    private static final int VALUES = Integer.getInteger("values", 8);
+    private static final int ALL_VALUES = Integer.MAX_VALUE;
+    private static final int MIRROR_VALUES = Integer.getInteger("values", 8);
     private static final int RESTARTS = Integer.getInteger("restarts", 2);
     private static final byte TOPIC = ConfigResource.Type.TOPIC.id();
     private static final byte BROKER = ConfigResource.Type.BROKER.id();
@@ -58,6 +61,7 @@ class OddConfigValuesIT {
     private static final Set<Errors> LIMITS =
             Set.of(Errors.MESSAGE_TOO_LARGE, Errors.RECORD_LIST_TOO_LARGE, Errors.INVALID_TIMESTAMP);
 
+    private final ResourceLeakDetector.Level leakDetection = ResourceLeakDetector.getLevel();
     private EmbeddedBroker kagami;
     /** The only connection, since {@code max.connections=1} is valid. */
     private RawKafka kafka;
@@ -68,6 +72,8 @@ class OddConfigValuesIT {
 
     @BeforeEach
     void start() throws IOException {
+        // Recording a stack trace at every buffer access would dominate these thousands of requests.
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
         kagami = new EmbeddedBroker("odd-values", "log.retention.check.interval.ms=200", "log.cleaner.backoff.ms=200");
         kafka = new RawKafka(kagami.bootstrap());
         operator = new Operator(kagami.bootstrap());
@@ -94,6 +100,7 @@ class OddConfigValuesIT {
 
     @AfterEach
     void stop() {
+        ResourceLeakDetector.setLevel(leakDetection);
         kafka.close();
         operator.close();
         kagami.close();
@@ -105,8 +112,7 @@ class OddConfigValuesIT {
         keys.put("internal.segment.bytes", null);
         // Each key has a topic of its name, so that one key's limit does not hide another's effect.
         keys.keySet().forEach(key -> assertThat(createTopic(key, Map.of())).isTrue());
-        tryAll(
-                keys,
+        tryAll(keys, ALL_VALUES,
                 (key, value) -> {
                     if (alter(TOPIC, key, key, value)) {
                         assertOnline(key);
@@ -125,8 +131,7 @@ class OddConfigValuesIT {
                 .filter(key -> ChangeableConfigs.problem(key, "x,x").isPresent())
                 .forEach(key -> keys.putIfAbsent(key, null));
         assertThat(createTopic("defaults", Map.of())).isTrue();
-        tryAll(
-                keys,
+        tryAll(keys, ALL_VALUES,
                 (key, value) -> {
                     if (alter(BROKER, key.length() % 2 == 0 ? "1" : "", key, value)) {
                         assertOnline("defaults");
@@ -146,8 +151,7 @@ class OddConfigValuesIT {
             keys.keySet().forEach(key -> assertThat(createMirror(key, validMirror(key, source)))
                     .as(key)
                     .isTrue());
-            tryAll(
-                    keys,
+            tryAll(keys, MIRROR_VALUES,
                     (key, value) -> {
                         alter(MirrorResource.TYPE, key, key, value);
                         Map<String, String> configs = validMirror(key, source);
@@ -182,11 +186,11 @@ class OddConfigValuesIT {
         return configs;
     }
 
-    private void tryAll(Map<String, String> keys, BiConsumer<String, String> attempt, Runnable afterRestart)
+    private void tryAll(Map<String, String> keys, int count, BiConsumer<String, String> attempt, Runnable afterRestart)
             throws IOException {
         Random random = Seed.random("OddConfigValuesIT");
         Map<String, List<String>> values = new TreeMap<>();
-        keys.forEach((key, current) -> values.put(key, OddValues.sample(key, current, VALUES, random)));
+        keys.forEach((key, current) -> values.put(key, OddValues.sample(key, current, count, random)));
         for (int round = 0; round < RESTARTS; round++) {
             for (String key : keys.keySet()) {
                 for (int i = round; i < values.get(key).size(); i += RESTARTS) {
