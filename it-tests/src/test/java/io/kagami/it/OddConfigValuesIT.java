@@ -112,7 +112,9 @@ class OddConfigValuesIT {
         keys.put("internal.segment.bytes", null);
         // Each key has a topic of its name, so that one key's limit does not hide another's effect.
         keys.keySet().forEach(key -> assertThat(createTopic(key, Map.of())).isTrue());
-        tryAll(keys, ALL_VALUES,
+        tryAll(
+                keys,
+                ALL_VALUES,
                 (key, value) -> {
                     if (alter(TOPIC, key, key, value)) {
                         assertOnline(key);
@@ -131,7 +133,9 @@ class OddConfigValuesIT {
                 .filter(key -> ChangeableConfigs.problem(key, "x,x").isPresent())
                 .forEach(key -> keys.putIfAbsent(key, null));
         assertThat(createTopic("defaults", Map.of())).isTrue();
-        tryAll(keys, ALL_VALUES,
+        tryAll(
+                keys,
+                ALL_VALUES,
                 (key, value) -> {
                     if (alter(BROKER, key.length() % 2 == 0 ? "1" : "", key, value)) {
                         assertOnline("defaults");
@@ -151,7 +155,9 @@ class OddConfigValuesIT {
             keys.keySet().forEach(key -> assertThat(createMirror(key, validMirror(key, source)))
                     .as(key)
                     .isTrue());
-            tryAll(keys, MIRROR_VALUES,
+            tryAll(
+                    keys,
+                    MIRROR_VALUES,
                     (key, value) -> {
                         alter(MirrorResource.TYPE, key, key, value);
                         Map<String, String> configs = validMirror(key, source);
