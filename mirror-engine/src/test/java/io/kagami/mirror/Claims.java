@@ -61,7 +61,9 @@ final class Claims {
                         world.source.known.get(topic.topicId()).partitions.get(partition.partition());
                 long atMs = world.sim.nowMs() - partition.measuredAgoMs();
                 Map.Entry<Long, Long> end = ends.get(log).lowerEntry(atMs);
-                if (end != null && atMs >= reliableFromMs.getOrDefault(log, 0L)) {
+                if (end != null
+                        && !log.understated.contains(partition.sourceOffset())
+                        && atMs >= reliableFromMs.getOrDefault(log, 0L)) {
                     zeroLags++;
                     MirrorPartition id =
                             new MirrorPartition("m", topic.topic(), topic.topicId(), partition.partition());

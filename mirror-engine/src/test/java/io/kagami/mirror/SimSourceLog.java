@@ -4,8 +4,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.apache.kafka.common.compress.Compression;
@@ -36,6 +38,8 @@ final class SimSourceLog {
     long hidden;
 
     private long said;
+    /** High watermarks that were reported as if the newest batch had arrived during the request. */
+    final Set<Long> understated = new HashSet<>();
 
     /** From then on no hole hides what was lost: only a cleaner makes them. */
     private boolean crashed;
@@ -162,6 +166,9 @@ final class SimSourceLog {
     long say(boolean early) {
         long before = early && newest != null ? Math.max(said, newest.base) : Long.MAX_VALUE;
         said = Math.min(before, shown());
+        if (said < shown()) {
+            understated.add(said);
+        }
         return said;
     }
 
