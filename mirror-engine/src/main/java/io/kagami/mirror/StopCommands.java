@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -45,7 +45,7 @@ final class StopCommands {
     private final MirrorContext mirror;
     private final Mirror running;
     private final List<Stop> stops = new ArrayList<>();
-    private final Map<CompletableFuture<List<TopicResult>>, DrainRun> drains = new LinkedHashMap<>();
+    private final IdentityHashMap<CompletableFuture<List<TopicResult>>, DrainRun> drains = new IdentityHashMap<>();
 
     /**
      * @param already those that were stopped before the command
