@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 
@@ -82,13 +83,26 @@ final class Sim {
     void run(long durationMs, Runnable check) {
         long until = nowMs + durationMs;
         while (!events.isEmpty() && events.peek().atMs() <= until) {
-            Event event = events.poll();
-            nowMs = event.atMs();
-            steps++;
-            event.action().run();
+            step();
             check.run();
         }
         nowMs = until;
+    }
+
+    /** Runs until the first event after which the condition holds. Returns false if there is none within the limit. */
+    boolean runUntil(BooleanSupplier condition, long limitMs) {
+        long until = nowMs + limitMs;
+        while (!condition.getAsBoolean() && !events.isEmpty() && events.peek().atMs() <= until) {
+            step();
+        }
+        return condition.getAsBoolean();
+    }
+
+    private void step() {
+        Event event = events.poll();
+        nowMs = event.atMs();
+        steps++;
+        event.action().run();
     }
 
     private int lives;
