@@ -5,8 +5,11 @@ import io.kagami.mirror.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Salvaged;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
@@ -22,10 +25,13 @@ import org.slf4j.LoggerFactory;
 final class Convergence {
     private static final Logger LOG = LoggerFactory.getLogger(Convergence.class);
     private static final long REPLICA_WAIT_MS = 200;
+    private static final long EPOCH_RETRY_MS = 200;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final Consumer<MirrorPart> leftAlone;
+    /** Partitions whose leader epoch is known to have risen since their last truncation. Weak, because topics can be deleted. */
+    private final Set<MirrorPart> epochRaised = Collections.newSetFromMap(new WeakHashMap<>());
 
     /**
      * What is to be done.
@@ -124,6 +130,7 @@ final class Convergence {
     }
 
     private void cut(MirrorPart part, Plan plan, BooleanSupplier current, Runnable done, Consumer<Throwable> failed) {
+        epochRaised.remove(part);
         CompletionStage<Position> cut = plan.restartAt() >= 0
                 ? mirror.local().restartAt(part.id, plan.restartAt())
                 : mirror.local().truncateTo(part.id, plan.cut());
@@ -175,9 +182,16 @@ final class Convergence {
         }
     }
 
-    /** Runs {@code done} when the replicas end where the leader ends; which ones are awaited is told in the partition's note. */
+    /**
+     * Completes a truncation: raises the leader epoch, then runs {@code done} when the replicas have the leader's end offset. Every alignment
+     * ends here too, because a crash or a pause may have interrupted an earlier truncation. The partition's note says what is awaited.
+     */
     void awaitReplicas(MirrorPart part, boolean all, BooleanSupplier current, Runnable done) {
         if (!current.getAsBoolean()) {
+            return;
+        }
+        if (!epochRaised.contains(part) && wasTruncated(part)) {
+            raiseEpoch(part, current, () -> awaitReplicas(part, all, current, done));
             return;
         }
         List<Integer> apart = mirror.local().replicasApart(part.id, all);
@@ -191,6 +205,36 @@ final class Convergence {
                 + apart.stream().map(String::valueOf).collect(Collectors.joining(", "))
                 + (all ? " (one that does not come back can be taken off the partition)" : "");
         mirror.turns().after(REPLICA_WAIT_MS, () -> awaitReplicas(part, all, current, done));
+    }
+
+    /** The journal records a truncation before it happens, so this survives a crash. */
+    private boolean wasTruncated(MirrorPart part) {
+        return !mirror.journal().cuts(part.id.topicId(), part.id.partition()).all().isEmpty();
+    }
+
+    /**
+     * Makes consumers validate their position (KIP-320). This must follow the truncation, or they would validate against the old log.
+     *
+     * @param next runs after the attempt, with a delay if it failed
+     */
+    private void raiseEpoch(MirrorPart part, BooleanSupplier current, Runnable next) {
+        Consumer<String> retry = reason -> {
+            if (current.getAsBoolean()) {
+                part.note = "raising the leader epoch after a truncation failed and is being retried: " + reason;
+                mirror.turns().after(EPOCH_RETRY_MS, next);
+            }
+        };
+        Optional<Position> at = mirror.local().position(part.id);
+        if (at.isEmpty()) {
+            retry.accept("the local log is offline; see the server log");
+            return;
+        }
+        change(part, mirror.local().raiseLeaderEpoch(part.id, Math.addExact(at.get().leaderEpoch(), 1)), current,
+                raised -> {
+                    epochRaised.add(part);
+                    next.run();
+                },
+                failure -> retry.accept(SourceCluster.text(failure)));
     }
 
     private CompletionStage<Void> rewind(MirrorPart part, Plan plan) {
