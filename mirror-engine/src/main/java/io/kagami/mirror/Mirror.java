@@ -234,7 +234,7 @@ final class Mirror implements DataPath.Events, Alignment.Outcome, Discovery.Part
         boolean empty = mirror.local()
                 .position(part.id)
                 .map(at -> at.startOffset() == at.endOffset())
-                .orElse(true);
+                .orElse(false); // an offline log may hold records
         long rearm = RetryPolicy.backoffMs(
                 part.state == null ? 1 : Math.max(1, part.state.retryAttempt()),
                 mirror.options().retry().initialMs(),
