@@ -1,7 +1,6 @@
 package io.kagami.broker.mirror;
 
 import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.Partitions;
@@ -20,7 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import org.apache.kafka.common.Uuid;
+import java.util.function.Supplier;
 
 /** The local logs as the mirror engine sees them: every call is posted to the partition's loop. Thread-safe. */
 final class LocalBroker implements LocalPartitions {
@@ -138,19 +137,15 @@ final class LocalBroker implements LocalPartitions {
 
     @Override
     public CompletionStage<Position> closeMirror(MirrorPartition partition, boolean writable) {
-        return on(partition, local -> writable ? release(partition, local) : local.closeMirror());
+        return on(partition, local -> writable ? release(local) : local.closeMirror());
     }
 
-    /** On the partition's loop, where a change of the metadata is followed as well: whichever comes last counts. */
-    private CompletionStage<Position> release(MirrorPartition partition, Partition local) {
-        return CompletableFuture.supplyAsync(() -> again(partition.topicId()), local.loop())
-                .thenCompose(again -> again
-                        ? CompletableFuture.completedFuture(position(local, local.view()))
-                        : local.mode(Mode.WRITABLE));
-    }
-
-    private boolean again(Uuid topicId) {
-        return cluster.image().topic(topicId).filter(TopicImage::mirrored).isPresent();
+    /** Checks and changes the mode in one task of the partition's loop, so that a new start cannot fall between the two. */
+    private CompletionStage<Position> release(Partition local) {
+        Supplier<CompletionStage<Position>> task = () -> partitions.isMirrored(local)
+                ? CompletableFuture.completedFuture(position(local, local.view()))
+                : local.mode(Mode.WRITABLE);
+        return CompletableFuture.supplyAsync(task, local.loop()).thenCompose(Function.identity());
     }
 
     @Override

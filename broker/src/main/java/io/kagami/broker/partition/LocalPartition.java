@@ -344,11 +344,11 @@ final class LocalPartition implements Partition {
     }
 
     private void switchTo(Mode wanted) {
+        mirrorClosed = false; // a new start can arrive before the stop has made the partition writable
         if (mode != wanted) {
             LOG.info("{} is {} now, it was {}", this, wanted, mode);
             common = 0; // what was written here need not be at the source
             sourceEnd = -1;
-            mirrorClosed = false;
             mode = wanted;
         }
     }

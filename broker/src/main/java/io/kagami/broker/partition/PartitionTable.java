@@ -354,11 +354,12 @@ public final class PartitionTable implements Partitions {
         return raises.isEmpty() ? CompletableFuture.completedFuture(null) : raising.raise(raises);
     }
 
-    private boolean isMirrored(LocalPartition partition) {
+    @Override
+    public boolean isMirrored(Partition partition) {
         return mirroredTopic(partition).isPresent();
     }
 
-    private Optional<TopicImage> mirroredTopic(LocalPartition partition) {
+    private Optional<TopicImage> mirroredTopic(Partition partition) {
         ClusterImage now = image;
         return Optional.ofNullable(now == null ? null : now.topics().get(partition.topic()))
                 .filter(TopicImage::mirrored);
