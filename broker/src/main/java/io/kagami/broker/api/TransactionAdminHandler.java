@@ -219,7 +219,7 @@ final class TransactionAdminHandler {
                                     marker.producerId(),
                                     marker.producerEpoch(),
                                     marker.transactionResult(),
-                                    marker.coordinatorEpoch())
+                                    marker.coordinatorEpoch(), marker.transactionVersion())
                             .thenApply(error -> {
                                 answer.setErrorCode(error.code());
                                 return error;

@@ -9,6 +9,7 @@ import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.core.group.Outcome;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.time.Clocks;
+import io.kagami.log.Appended;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.BatchView;
@@ -20,6 +21,7 @@ import java.util.Iterator;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -115,10 +117,10 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
     /**
      * Appends the marker that ends the producer's transaction here; what it committed counts from then on.
      *
-     * @param marker a control batch
+     * @param writeMarker appends the marker to this shard's partition
      */
-    CompletionStage<Void> endTransaction(long producerId, boolean commit, ByteBuffer marker) {
-        return append(marker, () -> shard().onTransactionEnd(producerId, commit));
+    CompletionStage<Void> endTransaction(long producerId, boolean commit, Function<Partition, CompletionStage<Appended>> writeMarker) {
+        return append(writeMarker, () -> shard().onTransactionEnd(producerId, commit));
     }
 
     /** The topics, or the settings of groups or brokers, have changed. */

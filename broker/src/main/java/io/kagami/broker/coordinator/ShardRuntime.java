@@ -201,12 +201,12 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
      * Appends a batch that no event of the shard led to, in turn with all that does; {@code then} runs on the loop when it is written. Fails as
      * {@link #change}, or with what the partition says.
      */
-    CompletionStage<Void> append(ByteBuffer batch, Runnable then) {
+    CompletionStage<Void> append(Function<Partition, CompletionStage<Appended>> write, Runnable then) {
         CompletableFuture<Object> reply = new CompletableFuture<>();
         submit(reply, () -> {
             S before = shard;
             appending = true;
-            partition.append(batch).whenComplete((appended, failure) -> {
+            write.apply(partition).whenComplete((appended, failure) -> {
                 appending = false;
                 if (failure != null) {
                     reply.completeExceptionally(Causes.of(failure));

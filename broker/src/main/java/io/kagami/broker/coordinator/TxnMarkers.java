@@ -7,6 +7,7 @@ import io.kagami.broker.core.txn.Txn;
 import io.kagami.broker.core.txn.TxnPhase;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.log.Appended;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.records.BatchBuilder;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidProducerEpochException;
@@ -53,13 +55,13 @@ final class TxnMarkers {
     CompletionStage<Void> write(Txn ending, int coordinatorEpoch) {
         End end = new End(ending.id(), ending.producerId(), ending.epoch(), ending.phase() == TxnPhase.PREPARE_COMMIT);
         return CompletableFuture.allOf(ending.partitions().stream()
-                .map(at -> untilDone(end, at, coordinatorEpoch, why -> !isSettled(why, at)))
+                .map(at -> untilDone(end, at, coordinatorEpoch, ending.version(), why -> !isSettled(why, at)))
                 .toArray(CompletableFuture[]::new));
     }
 
-    /** Writes one marker, waiting for nothing but shards that are being loaded. Completes with why it cannot be written, null when it is. */
+    /** Writes one marker of transaction version 2, waiting for nothing but shards that are being loaded. Completes with why it cannot be written, null when it is. */
     CompletionStage<Throwable> writeAgain(End end, TopicPartition at, int coordinatorEpoch) {
-        return untilDone(end, at, coordinatorEpoch, why -> switch (ShardUnavailable.errorOf(why)) {
+        return untilDone(end, at, coordinatorEpoch, Txn.EPOCH_BUMPS, why -> switch (ShardUnavailable.errorOf(why)) {
             case COORDINATOR_LOAD_IN_PROGRESS, REQUEST_TIMED_OUT -> true;
             default -> false;
         });
@@ -71,9 +73,9 @@ final class TxnMarkers {
      * @return completes with null when the marker is written, else with the failure that does not pass; fails when the broker ends
      */
     private CompletableFuture<Throwable> untilDone(
-            End end, TopicPartition at, int coordinatorEpoch, Predicate<Throwable> passes) {
+            End end, TopicPartition at, int coordinatorEpoch, short version, Predicate<Throwable> passes) {
         CompletableFuture<Throwable> done = new CompletableFuture<>();
-        attempt(end, at, coordinatorEpoch, passes, done);
+        attempt(end, at, coordinatorEpoch, version, passes, done);
         return done;
     }
 
@@ -81,9 +83,10 @@ final class TxnMarkers {
             End end,
             TopicPartition at,
             int coordinatorEpoch,
+            short version,
             Predicate<Throwable> passes,
             CompletableFuture<Throwable> done) {
-        send(at, end.producerId(), end.epoch(), end.commit(), coordinatorEpoch).whenComplete((written, failure) -> {
+        send(at, end.producerId(), end.epoch(), end.commit(), coordinatorEpoch, version).whenComplete((written, failure) -> {
             Throwable why = Causes.of(failure);
             if (why == null || !passes.test(why)) {
                 done.complete(why);
@@ -95,7 +98,7 @@ final class TxnMarkers {
                     .addKeyValue("reason", why.toString())
                     .log("A marker could not be written; trying again");
             try {
-                timers.in(TRY_AGAIN_MS, () -> attempt(end, at, coordinatorEpoch, passes, done));
+                timers.in(TRY_AGAIN_MS, () -> attempt(end, at, coordinatorEpoch, version, passes, done));
             } catch (RejectedExecutionException e) {
                 done.completeExceptionally(e); // the broker ends; the next start finds the transaction where it is
             }
@@ -118,20 +121,21 @@ final class TxnMarkers {
         return topic != null && topic.mirrored();
     }
 
-    /** Writes one marker, once. Fails with what the partition says. */
+    /** Writes one marker of the given transaction version, once. Fails with what the partition says. */
     CompletionStage<Void> send(
-            TopicPartition at, long producerId, short producerEpoch, boolean commit, int coordinatorEpoch) {
+            TopicPartition at, long producerId, short producerEpoch, boolean commit, int coordinatorEpoch, short version) {
         ByteBuffer marker =
                 BatchBuilder.endTxnMarker(0, clock.millis(), -1, producerId, producerEpoch, commit, coordinatorEpoch);
+        Function<Partition, CompletionStage<Appended>> write = partition -> version >= Txn.EPOCH_BUMPS ? partition.appendBumpedMarker(marker) : partition.append(marker);
         if (at.topic().equals(OffsetsTopic.NAME)) {
             Optional<ShardHost> host = groups.host(at.partition());
             if (host.isPresent()) {
-                return host.get().endTransaction(producerId, commit, marker);
+                return host.get().endTransaction(producerId, commit, write);
             }
         }
         Optional<Partition> found = partitions.get(at.topic(), at.partition());
         if (found.isPresent()) {
-            return found.get().append(marker).thenApply(appended -> null);
+            return write.apply(found.get()).thenApply(appended -> null);
         }
         TopicImage topic = cluster.image().topics().get(at.topic());
         boolean known = topic != null && at.partition() >= 0 && at.partition() < topic.partitions();

@@ -6,6 +6,7 @@ import io.kagami.log.LogView;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.ProducerCheck;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerFault;
 import io.kagami.mirror.Failpoint;
@@ -20,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
@@ -173,21 +175,29 @@ final class LocalPartition implements Partition {
 
     @Override
     public CompletionStage<Appended> append(ByteBuffer batches) {
-        return append(batches, false);
+        return append(batches, () -> true);
     }
 
     @Override
     public CompletionStage<Appended> appendIfBegun(ByteBuffer batch) {
-        return append(batch, true);
+        return append(batch, () -> log.producers().hasBegun(batch, batch.position()));
     }
 
-    private CompletionStage<Appended> append(ByteBuffer batches, boolean onlyIfBegun) {
+    @Override
+    public CompletionStage<Appended> appendBumpedMarker(ByteBuffer marker) {
+        return append(marker, () -> {
+            ProducerCheck.requireBumpedEpoch(log.producers(), marker, marker.position());
+            return true;
+        });
+    }
+
+    private CompletionStage<Appended> append(ByteBuffer batches, BooleanSupplier precondition) {
         CompletableFuture<Appended> result = new CompletableFuture<>();
         Runnable work = () -> {
             CompletableFuture<Appended> written = new CompletableFuture<>();
             settle(written, () -> {
                 refuseUnlessWritable();
-                if (onlyIfBegun && !log.producers().hasBegun(batches, batches.position())) {
+                if (!precondition.getAsBoolean()) {
                     return null;
                 }
                 Appended appended = log.append(batches, leaderEpoch);
@@ -271,7 +281,7 @@ final class LocalPartition implements Partition {
             if (log.view().endOffset() != expectedEndOffset) {
                 return new AppendOutcome(Result.STALE, position());
             }
-            if (highestEpoch(batches) > leaderEpoch) {
+            if (BatchHeader.maxLeaderEpoch(batches) > leaderEpoch) {
                 return new AppendOutcome(Result.EPOCH_TOO_LOW, position());
             }
             Appended appended = log.appendMirrored(batches);
@@ -282,16 +292,6 @@ final class LocalPartition implements Partition {
             }
             return new AppendOutcome(Result.APPENDED, position());
         });
-    }
-
-    private static int highestEpoch(ByteBuffer batches) {
-        int highest = -1;
-        int at = batches.position();
-        while (at < batches.limit()) {
-            highest = Math.max(highest, BatchHeader.leaderEpoch(batches, at));
-            at += BatchHeader.sizeInBytes(batches, at);
-        }
-        return highest;
     }
 
     @Override

@@ -86,6 +86,9 @@ public interface Partition {
      */
     CompletionStage<Appended> appendIfBegun(ByteBuffer batch);
 
+    /** As {@link #append}, for a marker of transaction version 2. Fails with InvalidProducerEpochException if the next transaction has begun. */
+    CompletionStage<Appended> appendBumpedMarker(ByteBuffer marker);
+
     /** What is remembered of producers, in no order. */
     CompletionStage<List<ProducerEntry>> producers();
 

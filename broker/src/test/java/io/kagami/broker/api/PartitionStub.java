@@ -44,7 +44,7 @@ abstract class PartitionStub {
                     case "producers" ->
                         CompletableFuture.completedFuture(
                                 List.copyOf(log.producers().entries()));
-                    case "append" -> append((ByteBuffer) arguments[0]);
+                    case "append", "appendBumpedMarker" -> append((ByteBuffer) arguments[0]);
                     case "force" -> {
                         log.force();
                         yield CompletableFuture.completedFuture(null);

@@ -67,6 +67,17 @@ public final class BatchHeader {
         return magic(buf, at) >= 2 ? buf.getInt(at + 12) : -1;
     }
 
+    /** The highest leader epoch of the batches between the buffer's position and limit, or -1. */
+    public static int maxLeaderEpoch(ByteBuffer batches) {
+        int highest = -1;
+        int at = batches.position();
+        while (at < batches.limit()) {
+            highest = Math.max(highest, leaderEpoch(batches, at));
+            at += sizeInBytes(batches, at);
+        }
+        return highest;
+    }
+
     public static byte magic(ByteBuffer buf, int at) {
         return buf.get(at + 16);
     }

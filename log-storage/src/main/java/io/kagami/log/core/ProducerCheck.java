@@ -57,6 +57,22 @@ public final class ProducerCheck {
         return null;
     }
 
+    /**
+     * The additional rule for a marker of transaction version 2, which the batch itself does not identify. Such a marker has a higher epoch than
+     * the transaction that it ends, so an open transaction of the same epoch is the producer's next one.
+     *
+     * @throws ProducerFault if the marker would end that transaction
+     */
+    public static void requireBumpedEpoch(ProducerTable table, ByteBuffer marker, int at) {
+        short epoch = BatchHeader.producerEpoch(marker, at);
+        if (epoch < Short.MAX_VALUE && table.hasBegun(marker, at)) {
+            throw new ProducerFault(
+                    Reason.INVALID_PRODUCER_EPOCH,
+                    "The marker for producer " + BatchHeader.producerId(marker, at)
+                            + " is late: the open transaction needs a marker with an epoch above " + epoch + ".");
+        }
+    }
+
     private static Batch duplicate(ProducerEntry before, ByteBuffer buf, int at) {
         int first = BatchHeader.baseSequence(buf, at);
         if (first < 0) {

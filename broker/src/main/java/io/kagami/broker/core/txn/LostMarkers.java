@@ -79,10 +79,11 @@ public final class LostMarkers {
         List<TxnRecord> forgotten = new ArrayList<>();
         byProducer.forEach((producerId, open) -> {
             String id = ids.get(producerId);
-            Txn now = id == null ? null : loaded.get(id);
-            if (now == null || now.producerId() != producerId) {
+            Txn stored = id == null ? null : loaded.get(id);
+            if (stored == null || stored.producerId() != producerId) {
                 return;
             }
+            Txn now = open.stream().anyMatch(each -> provesCompletion(each, stored)) ? stored.ended(nowMs) : stored;
             open.stream().filter(each -> goesOn(each, now)).forEach(going::add);
             List<Open> unknown = open.stream()
                     .filter(each -> !going.contains(each) && !ends.containsKey(each) && isForgotten(each, now))
@@ -94,6 +95,11 @@ public final class LostMarkers {
         });
         ended.keySet().removeAll(going);
         return new Verdict(ended, going, forgotten);
+    }
+
+    /** A producer can use the bumped epoch only after the prepared transaction has completed, even if the record of that was lost. */
+    private static boolean provesCompletion(Open open, Txn stored) {
+        return stored.phase().ending() && stored.bumps() && open.epoch() >= stored.epoch() && open.epoch() <= Txn.EPOCH_END;
     }
 
     private static boolean goesOn(Open open, Txn now) {

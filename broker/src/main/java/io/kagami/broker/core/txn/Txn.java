@@ -33,7 +33,9 @@ public record Txn(
     /** Producers have epochs below it, so that there is always one more to fence them with. */
     static final short EPOCH_END = Short.MAX_VALUE - 1;
 
-    static final short EPOCH_BUMPS = 2;
+    /** The first transaction version in which every commit and abort bumps the producer epoch. */
+    public static final short EPOCH_BUMPS = 2;
+
     static final short NO_EPOCH = -1;
 
     /** Of an id that was not heard of. */

@@ -160,8 +160,17 @@ class LostMarkersTest {
         assertThat(next.partitions()).containsExactly(HERE);
         begin(BUMPS, ELSEWHERE);
         assertThat(known(open(1)).partitions()).containsExactlyInAnyOrder(HERE, ELSEWHERE);
+    }
+
+    @Test
+    void theNextTransactionProvesThatAPreparedOneCompleted() {
+        begin(BUMPS, ELSEWHERE);
         decide(BUMPS, true);
-        assertNothingKnown(open(2)); // what ends has to end first
+        Txn next = known(open(1));
+        assertThat(next.phase()).isEqualTo(TxnPhase.ONGOING);
+        assertThat(next.partitions()).containsExactly(HERE);
+        Open prepared = new Open(ELSEWHERE, ID, (short) 0, 3);
+        assertThat(verdict(prepared, open(1)).ended()).isEqualTo(Map.of(prepared, new End("id", ID, (short) 1, true)));
     }
 
     @Test
