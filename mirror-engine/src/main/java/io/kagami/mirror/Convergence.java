@@ -209,7 +209,10 @@ final class Convergence {
 
     /** The journal records a truncation before it happens, so this survives a crash. */
     private boolean wasTruncated(MirrorPart part) {
-        return !mirror.journal().cuts(part.id.topicId(), part.id.partition()).all().isEmpty();
+        return !mirror.journal()
+                .cuts(part.id.topicId(), part.id.partition())
+                .all()
+                .isEmpty();
     }
 
     /**
@@ -229,7 +232,10 @@ final class Convergence {
             retry.accept("the local log is offline; see the server log");
             return;
         }
-        change(part, mirror.local().raiseLeaderEpoch(part.id, Math.addExact(at.get().leaderEpoch(), 1)), current,
+        change(
+                part,
+                mirror.local().raiseLeaderEpoch(part.id, Math.addExact(at.get().leaderEpoch(), 1)),
+                current,
                 raised -> {
                     epochRaised.add(part);
                     next.run();

@@ -10,9 +10,18 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** A consumer validates its position only when the leader epoch changes, so the epoch must rise between a truncation and the next append. */
 class TruncationEpochSimulationTest {
-    enum Cause { UNCLEAN_ELECTION, TRUNCATE_LOCAL, RECOPY }
+    enum Cause {
+        UNCLEAN_ELECTION,
+        TRUNCATE_LOCAL,
+        RECOPY
+    }
 
-    enum Interruption { NONE, CRASH, PAUSE, OFFLINE_LOG }
+    enum Interruption {
+        NONE,
+        CRASH,
+        PAUSE,
+        OFFLINE_LOG
+    }
 
     @ParameterizedTest
     @EnumSource(Interruption.class)
@@ -31,7 +40,8 @@ class TruncationEpochSimulationTest {
                 }
                 case OFFLINE_LOG -> log.offlineUntil = world.sim.nowMs() + 2000;
             }
-            assertThat(world.sim.runUntil(() -> world.broker.appends > appends, 30_000)).isTrue();
+            assertThat(world.sim.runUntil(() -> world.broker.appends > appends, 30_000))
+                    .isTrue();
             assertThat(log.leaderEpoch).as("leader epoch after %s", cause).isEqualTo(epoch + 1);
             world.run(20_000);
             world.assertEqual();
@@ -63,7 +73,9 @@ class TruncationEpochSimulationTest {
             }
             case RECOPY -> world.recover("t0", Permit.RECOPY);
         }
-        assertThat(world.sim.runUntil(() -> log.end < end, 30_000)).as("truncated by %s", cause).isTrue();
+        assertThat(world.sim.runUntil(() -> log.end < end, 30_000))
+                .as("truncated by %s", cause)
+                .isTrue();
         return log;
     }
 }

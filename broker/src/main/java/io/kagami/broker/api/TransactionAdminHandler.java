@@ -219,7 +219,8 @@ final class TransactionAdminHandler {
                                     marker.producerId(),
                                     marker.producerEpoch(),
                                     marker.transactionResult(),
-                                    marker.coordinatorEpoch(), marker.transactionVersion())
+                                    marker.coordinatorEpoch(),
+                                    marker.transactionVersion())
                             .thenApply(error -> {
                                 answer.setErrorCode(error.code());
                                 return error;

@@ -119,7 +119,8 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
      *
      * @param writeMarker appends the marker to this shard's partition
      */
-    CompletionStage<Void> endTransaction(long producerId, boolean commit, Function<Partition, CompletionStage<Appended>> writeMarker) {
+    CompletionStage<Void> endTransaction(
+            long producerId, boolean commit, Function<Partition, CompletionStage<Appended>> writeMarker) {
         return append(writeMarker, () -> shard().onTransactionEnd(producerId, commit));
     }
 

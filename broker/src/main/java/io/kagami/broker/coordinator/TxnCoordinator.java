@@ -143,7 +143,12 @@ public final class TxnCoordinator implements AutoCloseable {
 
     /** An operator ends a transaction in one partition. */
     public CompletionStage<Errors> mark(
-            TopicPartition at, long producerId, short producerEpoch, boolean commit, int coordinatorEpoch, short version) {
+            TopicPartition at,
+            long producerId,
+            short producerEpoch,
+            boolean commit,
+            int coordinatorEpoch,
+            short version) {
         return markers.send(at, producerId, producerEpoch, commit, coordinatorEpoch, version)
                 .handle((written, failure) -> failure == null ? Errors.NONE : ShardUnavailable.errorOf(failure));
     }

@@ -86,23 +86,25 @@ final class TxnMarkers {
             short version,
             Predicate<Throwable> passes,
             CompletableFuture<Throwable> done) {
-        send(at, end.producerId(), end.epoch(), end.commit(), coordinatorEpoch, version).whenComplete((written, failure) -> {
-            Throwable why = Causes.of(failure);
-            if (why == null || !passes.test(why)) {
-                done.complete(why);
-                return;
-            }
-            LOG.atDebug()
-                    .addKeyValue("partition", at)
-                    .addKeyValue("transactionalId", Printable.of(end.id()))
-                    .addKeyValue("reason", why.toString())
-                    .log("A marker could not be written; trying again");
-            try {
-                timers.in(TRY_AGAIN_MS, () -> attempt(end, at, coordinatorEpoch, version, passes, done));
-            } catch (RejectedExecutionException e) {
-                done.completeExceptionally(e); // the broker ends; the next start finds the transaction where it is
-            }
-        });
+        send(at, end.producerId(), end.epoch(), end.commit(), coordinatorEpoch, version)
+                .whenComplete((written, failure) -> {
+                    Throwable why = Causes.of(failure);
+                    if (why == null || !passes.test(why)) {
+                        done.complete(why);
+                        return;
+                    }
+                    LOG.atDebug()
+                            .addKeyValue("partition", at)
+                            .addKeyValue("transactionalId", Printable.of(end.id()))
+                            .addKeyValue("reason", why.toString())
+                            .log("A marker could not be written; trying again");
+                    try {
+                        timers.in(TRY_AGAIN_MS, () -> attempt(end, at, coordinatorEpoch, version, passes, done));
+                    } catch (RejectedExecutionException e) {
+                        done.completeExceptionally(
+                                e); // the broker ends; the next start finds the transaction where it is
+                    }
+                });
     }
 
     /**
@@ -123,10 +125,16 @@ final class TxnMarkers {
 
     /** Writes one marker of the given transaction version, once. Fails with what the partition says. */
     CompletionStage<Void> send(
-            TopicPartition at, long producerId, short producerEpoch, boolean commit, int coordinatorEpoch, short version) {
+            TopicPartition at,
+            long producerId,
+            short producerEpoch,
+            boolean commit,
+            int coordinatorEpoch,
+            short version) {
         ByteBuffer marker =
                 BatchBuilder.endTxnMarker(0, clock.millis(), -1, producerId, producerEpoch, commit, coordinatorEpoch);
-        Function<Partition, CompletionStage<Appended>> write = partition -> version >= Txn.EPOCH_BUMPS ? partition.appendBumpedMarker(marker) : partition.append(marker);
+        Function<Partition, CompletionStage<Appended>> write = partition ->
+                version >= Txn.EPOCH_BUMPS ? partition.appendBumpedMarker(marker) : partition.append(marker);
         if (at.topic().equals(OffsetsTopic.NAME)) {
             Optional<ShardHost> host = groups.host(at.partition());
             if (host.isPresent()) {

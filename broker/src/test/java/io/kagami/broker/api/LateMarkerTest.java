@@ -95,7 +95,11 @@ class LateMarkerTest {
     }
 
     private void startCoordinators() {
-        apis = GroupApis.start(cluster, partitions, GroupOptions.defaults(listener -> new HostPort("localhost", 9092)), InstantSource.system());
+        apis = GroupApis.start(
+                cluster,
+                partitions,
+                GroupOptions.defaults(listener -> new HostPort("localhost", 9092)),
+                InstantSource.system());
     }
 
     private Partition partition(String topic) {
@@ -103,18 +107,28 @@ class LateMarkerTest {
     }
 
     private void beginTransaction(String topic) {
-        get(partition(topic).append(MemoryRecords.withTransactionalRecords(Compression.NONE, PRODUCER, EPOCH, 0, new SimpleRecord(new byte[1])).buffer()));
+        get(partition(topic)
+                .append(MemoryRecords.withTransactionalRecords(
+                                Compression.NONE, PRODUCER, EPOCH, 0, new SimpleRecord(new byte[1]))
+                        .buffer()));
     }
 
     private Errors writeMarker(String topic, long producerId, short epoch, byte transactionVersion) {
-        WriteTxnMarkersRequestData body = new WriteTxnMarkersRequestData().setMarkers(List.of(new WritableTxnMarker()
-                .setProducerId(producerId).setProducerEpoch(epoch).setTransactionVersion(transactionVersion)
-                .setTopics(List.of(new WritableTxnMarkerTopic().setName(topic).setPartitionIndexes(List.of(0))))));
-        RequestHeaderData header = new RequestHeaderData().setRequestApiKey(body.apiKey()).setRequestApiVersion((short) 2);
+        WriteTxnMarkersRequestData body = new WriteTxnMarkersRequestData()
+                .setMarkers(List.of(new WritableTxnMarker()
+                        .setProducerId(producerId)
+                        .setProducerEpoch(epoch)
+                        .setTransactionVersion(transactionVersion)
+                        .setTopics(List.of(
+                                new WritableTxnMarkerTopic().setName(topic).setPartitionIndexes(List.of(0))))));
+        RequestHeaderData header =
+                new RequestHeaderData().setRequestApiKey(body.apiKey()).setRequestApiVersion((short) 2);
         Request request = new Request(ApiTable.find(body.apiKey()), header, body, Unpooled.EMPTY_BUFFER, 0);
         Session session = new Session(new InetSocketAddress(InetAddress.getLoopbackAddress(), 5), "PLAINTEXT");
-        WriteTxnMarkersResponseData response = (WriteTxnMarkersResponseData) get(apis.handlers().get(body.apiKey()).handle(request, session));
-        return Errors.forCode(response.markers().get(0).topics().get(0).partitions().get(0).errorCode());
+        WriteTxnMarkersResponseData response = (WriteTxnMarkersResponseData)
+                get(apis.handlers().get(body.apiKey()).handle(request, session));
+        return Errors.forCode(
+                response.markers().get(0).topics().get(0).partitions().get(0).errorCode());
     }
 
     @ParameterizedTest
@@ -140,7 +154,21 @@ class LateMarkerTest {
     @Test
     void aReplayedCommitDoesNotCommitTheNextTransaction() {
         Set<TopicPartition> written = Set.of(new TopicPartition("t", 0));
-        TxnRecord prepared = new TxnRecord("x", new Txn("x", PRODUCER, -1, -1, EPOCH, (short) 0, 600_000, TxnPhase.PREPARE_COMMIT, written, 0, 0, (short) 2));
+        TxnRecord prepared = new TxnRecord(
+                "x",
+                new Txn(
+                        "x",
+                        PRODUCER,
+                        -1,
+                        -1,
+                        EPOCH,
+                        (short) 0,
+                        600_000,
+                        TxnPhase.PREPARE_COMMIT,
+                        written,
+                        0,
+                        0,
+                        (short) 2));
         BatchBuilder batch = new BatchBuilder(Codec.NONE);
         batch.append(0, TxnRecords.key(prepared), TxnRecords.value(prepared));
         get(partition(TxnTopic.NAME).append(batch.build()));
@@ -149,7 +177,9 @@ class LateMarkerTest {
         startCoordinators();
         await().atMost(SOON).until(() -> partition(TxnTopic.NAME).highWatermark() > 1);
         Txn next = get(apis.transactions().find("x")).orElseThrow();
-        assertThat(partition("t").view().lastStableOffset()).as("last stable offset").isZero();
+        assertThat(partition("t").view().lastStableOffset())
+                .as("last stable offset")
+                .isZero();
         assertThat(next.phase()).isEqualTo(TxnPhase.ONGOING);
         assertThat(next.partitions()).isEqualTo(written);
     }

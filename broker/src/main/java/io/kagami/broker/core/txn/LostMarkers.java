@@ -99,7 +99,10 @@ public final class LostMarkers {
 
     /** A producer can use the bumped epoch only after the prepared transaction has completed, even if the record of that was lost. */
     private static boolean provesCompletion(Open open, Txn stored) {
-        return stored.phase().ending() && stored.bumps() && open.epoch() >= stored.epoch() && open.epoch() <= Txn.EPOCH_END;
+        return stored.phase().ending()
+                && stored.bumps()
+                && open.epoch() >= stored.epoch()
+                && open.epoch() <= Txn.EPOCH_END;
     }
 
     private static boolean goesOn(Open open, Txn now) {
