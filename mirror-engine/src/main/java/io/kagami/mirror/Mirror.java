@@ -1,10 +1,12 @@
 package io.kagami.mirror;
 
+import io.kagami.mirror.core.Decision;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Effect;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.PartitionState;
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -193,10 +195,12 @@ final class Mirror implements DataPath.Events, Alignment.Outcome, Discovery.Part
                     part.identify(topic.sourceTopicId());
                     fetchers.attach(part);
                 }
-                boolean anotherStop = topic.desired() == Desired.STOPPED && part.evaluatedStop != topic.desiredIndex();
-                if (part.evaluatedFor != topic.desired() || anotherStop) {
-                    part.evaluatedStop = topic.desiredIndex();
+                boolean newRequest = part.evaluatedIndex != topic.desiredIndex();
+                part.evaluatedIndex = topic.desiredIndex();
+                if (part.evaluatedFor != topic.desired() || (newRequest && topic.desired() == Desired.STOPPED)) {
                     evaluate(part);
+                } else if (newRequest) {
+                    recover(part);
                 }
             }
         }
@@ -241,6 +245,7 @@ final class Mirror implements DataPath.Events, Alignment.Outcome, Discovery.Part
                 REARM_MAX_MS,
                 mirror.turns().jitter());
         states.event(part, () -> Lifecycle.onDesired(part.state, wanted, empty, rearm));
+        recover(part);
     }
 
     @Override
@@ -334,13 +339,19 @@ final class Mirror implements DataPath.Events, Alignment.Outcome, Discovery.Part
         }
     }
 
-    /** The operator asks for another try, or for another copy of what has not failed. */
-    void recover(MirrorPart part, boolean anew) {
-        states.event(
-                part,
-                () -> anew
-                        ? Lifecycle.onRecopy(part.state, desired(part))
-                        : Lifecycle.onRecover(part.state, desired(part)));
+    /** Applies the topic's recover request, if it has one that the partition has not applied yet. */
+    void recover(MirrorPart part) {
+        mirror.cluster()
+                .topic(part.id.topic())
+                .filter(topic -> topic.permits().contains(Permit.RECOVER))
+                .ifPresent(topic -> {
+                    boolean recopy = topic.permits().contains(Permit.RECOPY);
+                    states.event(
+                            part,
+                            () -> desired(part) == Desired.MIRRORING
+                                    ? Lifecycle.onRecoverRequest(part.state, topic.desiredIndex(), recopy)
+                                    : new Decision.Illegal("a pause or a stop replaced the recover request"));
+                });
     }
 
     private void release(MirrorPart part) {
@@ -460,7 +471,12 @@ final class Mirror implements DataPath.Events, Alignment.Outcome, Discovery.Part
 
     @Override
     public void aligned(MirrorPart part, boolean epochTooLow) {
-        states.event(part, () -> Lifecycle.onAligned(part.state, epochTooLow));
+        long work = part.work;
+        states.event(
+                part,
+                () -> part.work == work
+                        ? Lifecycle.onAligned(part.state, epochTooLow)
+                        : new Decision.Illegal("the alignment was superseded while its result was queued"));
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -109,9 +110,10 @@ final class MirrorCommands {
                 .toList();
         Map<MirrorPart, Integer> before = outcomes.before(toMirror, true);
         // the permits belong to the record that the partitions look at when they align
-        propose(toMirror, Desired.MIRRORING, permits, answer, () -> {
-            boolean anew = permits.contains(Permit.RECOPY);
-            toChange.forEach(name -> running.of(name).forEach(part -> running.recover(part, anew)));
+        Set<Permit> stored = EnumSet.of(Permit.RECOVER);
+        stored.addAll(permits);
+        propose(toMirror, Desired.MIRRORING, stored, answer, () -> {
+            toMirror.forEach(name -> running.of(name).forEach(running::recover));
             if (permits.contains(Permit.ACCEPT_CONFIG)) {
                 running.syncs().acceptConfigs(toChange);
             }

@@ -33,8 +33,8 @@ final class MirrorPart {
     final Deque<Supplier<Decision>> waiting = new ArrayDeque<>();
     /** Desired state at the last evaluation, null before the first. */
     Desired evaluatedFor;
-    /** Of the stop that it was evaluated for. */
-    long evaluatedStop;
+    /** Metadata index of the last desired-state record that was handled. */
+    long evaluatedIndex;
 
     /** Grows when the work of the current state is replaced; what finishes with an older number is ignored. */
     long work;

@@ -1,6 +1,7 @@
 package io.kagami.mirror;
 
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorError;
@@ -104,7 +105,7 @@ final class Outcomes {
     }
 
     private static boolean failed(MirrorPart part, int before) {
-        return part.phase() == Phase.FAILED && stateEpoch(part) > before;
+        return part.phase() == Phase.FAILED && stateEpoch(part) > before && !Lifecycle.awaitsRecopy(part.state);
     }
 
     private static int stateEpoch(MirrorPart part) {

@@ -728,7 +728,12 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
                 return;
             }
             PartitionState stored = new PartitionState(
-                    next.phase(), epoch + 1, next.previous(), next.retryAttempt(), next.errorMessage());
+                    next.phase(),
+                    epoch + 1,
+                    next.previous(),
+                    next.retryAttempt(),
+                    next.errorMessage(),
+                    next.recoveryIndex());
             auditor.changed(partition, before, stored, newest != null && life != newest.life);
             states.put(partition, stored);
             if (sim.chance(journal)) {

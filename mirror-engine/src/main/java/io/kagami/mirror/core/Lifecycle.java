@@ -26,6 +26,8 @@ public final class Lifecycle {
     /** Where the pauses of a failure that is retried for ever stop growing: a few seconds by default. */
     private static final int ENDLESS_ATTEMPTS = 6;
 
+    private static final String RECOPY_TEXT = "it is copied anew, as an operator asked";
+
     /** Target state to the states it may be entered from. */
     private static final Map<Phase, Set<Phase>> FROM = new EnumMap<>(Phase.class);
     /** Targets that may be the first state of a partition. */
@@ -231,6 +233,26 @@ public final class Lifecycle {
         };
     }
 
+    /**
+     * Applies the recover request at a metadata index exactly once: the index is stored together with the state that it leads to. A partition
+     * that is still paused or stopped leaves the request pending.
+     */
+    public static Decision onRecoverRequest(PartitionState s, long index, boolean recopy) {
+        if (s == null || EnumSet.of(PAUSING, PAUSED, STOPPING, STOPPED).contains(s.phase())) {
+            return illegal(s, "recover");
+        }
+        if (s.recoveryIndex() >= index) {
+            return new Step(s, List.of());
+        }
+        PartitionState applied = s.recovered(index);
+        return recopy ? onRecopy(applied, Desired.MIRRORING) : onRecover(applied, Desired.MIRRORING);
+    }
+
+    /** Whether the partition is FAILED only as the first step of a recopy. */
+    public static boolean awaitsRecopy(PartitionState s) {
+        return s.phase() == FAILED && s.retryAttempt() > 0 && RECOPY_TEXT.equals(s.errorMessage());
+    }
+
     /** The operator asks for another try; of a partition that has not failed this changes nothing. */
     public static Decision onRecover(PartitionState s, Desired wanted) {
         if (s == null) {
@@ -255,8 +277,7 @@ public final class Lifecycle {
         }
         boolean runs = s.phase() == MIRRORING || s.phase() == EPOCH_FENCING || s.phase() == ULE_RECOVERY;
         if (wanted == Desired.MIRRORING && runs) {
-            String text = "it is copied anew, as an operator asked";
-            return go(s, FAILED, FAILED, 1, text, new Effect.StopFetch(), new Effect.RetryAfter(1));
+            return go(s, FAILED, FAILED, 1, RECOPY_TEXT, new Effect.StopFetch(), new Effect.RetryAfter(1));
         }
         if (wanted == Desired.MIRRORING && s.phase() == LOG_ALIGNMENT) {
             return go(s, LOG_ALIGNMENT, kept(s) == STOPPED ? STOPPED : FAILED, 0, null, new Effect.Align());
@@ -322,6 +343,7 @@ public final class Lifecycle {
             return new Illegal("no transition from " + (from == null ? "none" : from) + " to " + to);
         }
         int epoch = s == null ? 0 : s.stateEpoch();
-        return new Step(new PartitionState(to, epoch, previous, attempt, error), List.of(effects));
+        long recoveryIndex = s == null ? 0 : s.recoveryIndex();
+        return new Step(new PartitionState(to, epoch, previous, attempt, error, recoveryIndex), List.of(effects));
     }
 }

@@ -9,8 +9,21 @@ package io.kagami.mirror.core;
  *     when an operator asked for it again, ULE_RECOVERY when that one failed; else null
  * @param retryAttempt attempts so far; -1 = permanent failure
  * @param errorMessage of FAILED, of a pause that interrupted it, and of a LOG_ALIGNMENT that is to mend it; else null
+ * @param recoveryIndex metadata index of the last recover request that the partition applied; 0 if none
  */
-public record PartitionState(Phase phase, int stateEpoch, Phase previous, int retryAttempt, String errorMessage) {
+public record PartitionState(
+        Phase phase, int stateEpoch, Phase previous, int retryAttempt, String errorMessage, long recoveryIndex) {
+    /** The state of a partition that has applied no recover request. */
+    public PartitionState(Phase phase, int stateEpoch, Phase previous, int retryAttempt, String errorMessage) {
+        this(phase, stateEpoch, previous, retryAttempt, errorMessage, 0);
+    }
+
+    /** This state with the recover request at the given index marked as applied. The index never decreases. */
+    public PartitionState recovered(long index) {
+        return new PartitionState(
+                phase, stateEpoch, previous, retryAttempt, errorMessage, Math.max(recoveryIndex, index));
+    }
+
     /**
      * Whether it is not known how the local log stands to the source's, because an alignment or a recovery has not ended. One that is to mend a
      * failure takes nothing away from what was known when the partition failed.

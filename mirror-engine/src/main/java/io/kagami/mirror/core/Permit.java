@@ -14,6 +14,8 @@ public enum Permit {
     DRAIN("drain"),
     /** Take over settings of the source that may remove records here. */
     ACCEPT_CONFIG("accept-config"),
+    /** Marks the desired-state record of a recover request, which each partition applies once. It is not a command option. */
+    RECOVER("recover"),
     /** Report what the command would do and change nothing. It is never stored. */
     DRY_RUN("dry-run");
 

@@ -90,6 +90,7 @@ class LifecycleTableTest {
             onRecover:MIRRORING  -             =             =             =             =             =             =             =             =             LOG_ALIGNMENT
             onRecover:PAUSED     -             =             =             =             =             =             =             =             =             =
             onRecover:STOPPED    -             =             =             =             =             =             =             =             =             =
+            onRecoverRequest     -             =             =             =             =             -             -             -             -             LOG_ALIGNMENT
             onRecopy:MIRRORING   -             =             FAILED        FAILED        FAILED        =             =             =             =             LOG_ALIGNMENT
             onRecopy:PAUSED      -             =             =             =             =             =             =             =             =             =
             onRecopy:STOPPED     -             =             =             =             =             =             =             =             =             =
@@ -122,6 +123,7 @@ class LifecycleTableTest {
         events.put("onEpochTooLow", Lifecycle::onEpochTooLow);
         events.put("onEpochRaised", Lifecycle::onEpochRaised);
         events.put("onProgress", Lifecycle::onProgress);
+        events.put("onRecoverRequest", s -> Lifecycle.onRecoverRequest(s, 9, false));
         events.put("onQuiet", Lifecycle::onQuiet);
         events.put("onHandedOver", Lifecycle::onHandedOver);
         events.put(

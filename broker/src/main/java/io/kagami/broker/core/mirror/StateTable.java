@@ -102,7 +102,9 @@ public final class StateTable {
                         key + " has state epoch " + storedEpoch + ", not " + expectedStateEpoch
                                 + ": another change came first");
             }
-            PartitionState accepted = StoreRecords.fit(next, Math.addExact(storedEpoch, 1));
+            // WriteMirrorStates does not carry the recovery index, and losing it would repeat a recopy.
+            long recoveryIndex = stored == null ? 0 : stored.state().recoveryIndex();
+            PartitionState accepted = StoreRecords.fit(next.recovered(recoveryIndex), Math.addExact(storedEpoch, 1));
             changed.put(key, new StoredState(accepted, leaderEpoch));
             return accepted;
         }

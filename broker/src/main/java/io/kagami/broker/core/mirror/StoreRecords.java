@@ -20,6 +20,9 @@ public final class StoreRecords {
     private static final short SYNCED = 3;
     private static final short CUTS = 4;
     private static final short VERSION = 0;
+    /** Appends the recovery index to a state. A state without one is written as version 0. */
+    private static final short RECOVERED_STATE_VERSION = 1;
+
     private static final int ERROR_CHARS_MAX = 4000;
 
     private StoreRecords() {}
@@ -50,15 +53,16 @@ public final class StoreRecords {
 
     public static byte[] value(StoredState stored) {
         PartitionState state = stored.state();
-        return new ByteWriter()
-                .int16(VERSION)
+        boolean recovered = state.recoveryIndex() != 0;
+        ByteWriter out = new ByteWriter()
+                .int16(recovered ? RECOVERED_STATE_VERSION : VERSION)
                 .int8(state.phase().value())
                 .int32(stored.leaderEpoch())
                 .int32(state.stateEpoch())
                 .string(state.errorMessage())
                 .int16(state.retryAttempt())
-                .int8(state.previous() == null ? -1 : state.previous().value())
-                .toBytes();
+                .int8(state.previous() == null ? -1 : state.previous().value());
+        return (recovered ? out.int64(state.recoveryIndex()) : out).toBytes();
     }
 
     public static byte[] value(LastPosition position) {
@@ -118,15 +122,22 @@ public final class StoreRecords {
     /** @throws IllegalStateException as {@link #key(byte[])} */
     public static StoredState state(byte[] bytes) {
         return read("state", bytes, in -> {
-            requireVersion(in);
+            short version = readVersion(in, RECOVERED_STATE_VERSION);
             Phase phase = Phase.of(in.int8());
             int leaderEpoch = in.int32();
             int stateEpoch = in.int32();
             String error = in.string();
             short attempt = in.int16();
             byte previous = in.int8();
+            long recoveryIndex = version == RECOVERED_STATE_VERSION ? in.int64() : 0;
             return new StoredState(
-                    new PartitionState(phase, stateEpoch, previous == -1 ? null : Phase.of(previous), attempt, error),
+                    new PartitionState(
+                            phase,
+                            stateEpoch,
+                            previous == -1 ? null : Phase.of(previous),
+                            attempt,
+                            error,
+                            recoveryIndex),
                     leaderEpoch);
         });
     }
@@ -147,15 +158,21 @@ public final class StoreRecords {
                 stateEpoch,
                 state.previous(),
                 Math.max(-1, Math.min(state.retryAttempt(), Short.MAX_VALUE)),
-                error == null || error.length() <= ERROR_CHARS_MAX ? error : error.substring(0, ERROR_CHARS_MAX));
+                error == null || error.length() <= ERROR_CHARS_MAX ? error : error.substring(0, ERROR_CHARS_MAX),
+                state.recoveryIndex());
     }
 
     private static void requireVersion(ByteReader in) {
+        readVersion(in, VERSION);
+    }
+
+    private static short readVersion(ByteReader in, short latest) {
         short version = in.int16();
-        if (version != VERSION) {
-            throw new IllegalStateException("it has version " + version + ", this program reads " + VERSION
+        if (version < 0 || version > latest) {
+            throw new IllegalStateException("it has version " + version + ", this program reads " + latest
                     + ". Another version of the program wrote it: start that one.");
         }
+        return version;
     }
 
     private static <T> T read(String what, byte[] bytes, Function<ByteReader, T> how) {
