@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Metadata 0-13, DescribeCluster 0-2, DescribeTopicPartitions 0, answered from the current image as Kafka 4.4.0 does. A missing topic is
  * created only where the request and {@code auto.create.topics.enable} both allow it; the first answer says UNKNOWN_TOPIC_OR_PARTITION
- * all the same. Internal topics are never created this way. A partition whose log cannot be read has no leader and an offline replica, as in Kafka when a directory
+ * all the same. Internal topics and {@link AwaitedTopics} are never created this way. A partition whose log cannot be read has no leader and an offline replica, as in Kafka when a directory
  * fails. Not here: racks.
  */
 final class MetadataHandler {
@@ -56,6 +56,7 @@ final class MetadataHandler {
     private final Cluster cluster;
     private final MetadataOptions options;
     private final BiPredicate<String, Integer> led;
+    private final AwaitedTopics awaited = new AwaitedTopics();
 
     MetadataHandler(Cluster cluster, MetadataOptions options, BiPredicate<String, Integer> led) {
         this.cluster = cluster;
@@ -117,7 +118,7 @@ final class MetadataHandler {
             Errors error = legal(name) ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.INVALID_TOPIC_EXCEPTION;
             if (answer.topics().find(name) == null) {
                 answer.topics().add(unknown(name, Uuid.ZERO_UUID, error));
-                if (mayCreate && error == Errors.UNKNOWN_TOPIC_OR_PARTITION) {
+                if (mayCreate && error == Errors.UNKNOWN_TOPIC_OR_PARTITION && !awaited.contains(image, name)) {
                     create(name);
                 }
             }

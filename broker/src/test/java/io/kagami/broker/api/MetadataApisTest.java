@@ -332,6 +332,25 @@ class MetadataApisTest {
     }
 
     @Test
+    void aTopicThatARunningMirrorWouldDiscoverIsNotAutoCreated() {
+        cluster.createMirror("m", Map.of("bootstrap.servers", "a:1", "topics.include", "t.*", "topics.exclude", "tmp"))
+                .toCompletableFuture()
+                .join();
+        metadata(12, true, "t1", "tmp", "other");
+        cluster.createTopic("t0", Uuid.ZERO_UUID, List.of(0), Map.of(), "m", Uuid.ZERO_UUID)
+                .toCompletableFuture()
+                .join();
+        metadata(12, true, "t1");
+        create(false, topic("t2", 1, 1));
+        assertThat(cluster.image().topics()).containsOnlyKeys("tmp", "other", "t0", "t2");
+        cluster.setDesired("m", List.of("t0"), Desired.STOPPED, Set.of())
+                .toCompletableFuture()
+                .join();
+        metadata(12, true, "t1");
+        Awaitility.await().until(() -> cluster.image().topics().containsKey("t1"));
+    }
+
+    @Test
     void anUnknownIdIsAnsweredWithoutAName() {
         Uuid unknown = Uuid.randomUuid();
         MetadataRequestTopic one = new MetadataRequestTopic().setName(null).setTopicId(unknown);
