@@ -239,6 +239,7 @@ class KafkaToolsIT {
                 .flatMap(String::lines)
                 .filter(line -> !LOG_OR_TRACE.matcher(line).matches())
                 .filter(line -> !line.startsWith("  mirror.support.unclean.leader.election="))
+                .filter(line -> !line.startsWith("  mirror.unclean.leader.election.enable="))
                 .map(line -> line.replaceAll("127\\.0\\.0\\.1[: ]\\d+", "BROKER")
                         .replaceAll("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}", "UUID")
                         .replaceAll("(TopicId|Cluster ?I[Dd]):\\s+\\S+", "$1: ID")

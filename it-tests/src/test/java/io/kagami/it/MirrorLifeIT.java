@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What happens to honest sources in the course of the years, and to the mirrors of them. */
 @Execution(ExecutionMode.CONCURRENT)
 class MirrorLifeIT extends OnScriptedSource {
-    private static final String FOLLOW = "mirror.support.unclean.leader.election";
+    private static final String FOLLOW = "mirror.unclean.leader.election.enable";
 
     private static KagamiProcess kagami;
 

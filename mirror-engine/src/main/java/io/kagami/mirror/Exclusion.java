@@ -1,6 +1,7 @@
 package io.kagami.mirror;
 
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +15,11 @@ import org.slf4j.LoggerFactory;
 final class Exclusion {
     private static final Logger LOG = LoggerFactory.getLogger(Exclusion.class);
     private static final int NAMED_MAX = 10;
+    private static final List<String> VENDOR_PATTERNS = List.of("_confluent.*", "_redpanda.*");
+    private static final TopicSelector VENDOR_TOPICS = TopicSelector.of(VENDOR_PATTERNS, List.of());
+    static final String VENDOR_ADVICE =
+            "named like a vendor's internal topic; to leave such topics out, set topics.exclude="
+                    + TopicSelector.EXCLUDE_DEFAULT + "," + String.join(",", VENDOR_PATTERNS);
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -63,8 +69,27 @@ final class Exclusion {
         return excluded;
     }
 
-    /** Says of paused topics why they are, and how they get out of it; bounded. */
+    /** Such topics are named and not excluded by default, because that would pause them in stored mirrors. An explicit exclude list ends the advice. */
+    static boolean isVendorTopic(MirrorConfig config, String topic) {
+        return !config.filters().containsKey(MirrorKey.TOPICS_EXCLUDE) && VENDOR_TOPICS.includes(topic);
+    }
+
+    /** Sentences on the topics that are excluded, or probably should be; bounded. */
     List<String> notes() {
+        List<String> notes = new ArrayList<>(pausedNotes());
+        List<String> vendors = mirror.cluster().topicsOf(mirror.name()).stream()
+                .filter(topic -> topic.desired() == Desired.MIRRORING && isVendorTopic(mirror.config(), topic.name()))
+                .map(LocalTopic::name)
+                .sorted()
+                .toList();
+        if (!vendors.isEmpty()) {
+            notes.add(StopCommands.some(vendors) + ": " + VENDOR_ADVICE);
+        }
+        return notes;
+    }
+
+    /** Says of paused topics why they are, and how they get out of it; bounded. */
+    private List<String> pausedNotes() {
         Map<String, String> paused = excluded(Desired.PAUSED);
         if (paused.isEmpty()) {
             return List.of();

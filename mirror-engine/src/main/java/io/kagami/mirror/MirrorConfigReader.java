@@ -1,6 +1,7 @@
 package io.kagami.mirror;
 
 import io.kagami.mirror.core.ByteRate;
+import io.kagami.mirror.core.ConfigRules;
 import io.kagami.mirror.core.FetchPlan;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.protocol.PatternList;
@@ -169,13 +170,18 @@ final class MirrorConfigReader {
     /** Format version 1 accepted any text here and compared it literally, so a stored entry that is no pattern matches nothing. New ones are refused. */
     private TopicSelector propertiesExclude() {
         MirrorKey key = MirrorKey.PROPERTIES_EXCLUDE;
-        return TopicSelector.of(
-                checked(
-                        key,
-                        entries(text(key)).stream()
-                                .filter(entry -> syntaxError(List.of(entry)).isEmpty())
-                                .toList()),
-                List.of());
+        List<String> patterns = new ArrayList<>(checked(
+                key,
+                entries(text(key)).stream()
+                        .filter(entry -> syntaxError(List.of(entry)).isEmpty())
+                        .toList()));
+        TopicSelector listed = TopicSelector.of(patterns, List.of());
+        if (listed.includes(ConfigRules.UNCLEAN_ELECTION) == listed.includes(ConfigRules.UNCLEAN_ELECTION_ALIAS)) {
+            return listed;
+        }
+        // A config that is excluded under one of its names is excluded under both.
+        patterns.addAll(List.of(ConfigRules.UNCLEAN_ELECTION, ConfigRules.UNCLEAN_ELECTION_ALIAS));
+        return syntaxError(patterns).isEmpty() ? TopicSelector.of(patterns, List.of()) : listed;
     }
 
     private List<String> servers() {

@@ -73,10 +73,9 @@ public enum MirrorKey {
     PROPERTIES_EXCLUDE(
             "topic.properties.exclude",
             "follower.replication.throttled.replicas,leader.replication.throttled.replicas,"
-                    + "message.timestamp.difference.max.ms,message.timestamp.before.max.ms,"
-                    + "message.timestamp.after.max.ms,message.timestamp.type,unclean.leader.election.enable,"
+                    + "unclean.leader.election.enable,"
                     + "min.insync.replicas,mirror.replication.throttled.replicas,"
-                    + "mirror.support.unclean.leader.election",
+                    + "mirror.unclean.leader.election.enable,mirror.support.unclean.leader.election",
             ConfigDef.Type.LIST,
             "names or patterns of topic configs that are not synced and can be set on the destination"),
     CONFIG_DESTRUCTIVE(

@@ -4,6 +4,8 @@ import io.kagami.log.StorageFault;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.LedgerEntry.Kind;
+import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.protocol.Causes;
@@ -24,6 +26,7 @@ final class Removal {
     private final SourceCluster source;
     private final Convergence convergence;
     private final CutGuard guard;
+    private final RetentionGuard retention;
     private final BiConsumer<MirrorPart, Failure> failed;
 
     Removal(
@@ -31,11 +34,13 @@ final class Removal {
             SourceCluster source,
             Convergence convergence,
             CutGuard guard,
+            RetentionGuard retention,
             BiConsumer<MirrorPart, Failure> failed) {
         this.mirror = mirror;
         this.source = source;
         this.convergence = convergence;
         this.guard = guard;
+        this.retention = retention;
         this.failed = failed;
     }
 
@@ -91,15 +96,65 @@ final class Removal {
                 .orElse(0L);
     }
 
-    /** The source deleted what comes next: the log begins anew where the source's begins now, or the partition fails, as the mirror is configured. */
+    /** The source deleted what comes next: the log begins anew where the source's begins now, or the partition fails, by policy or to keep its records. */
     void gap(
             MirrorPart part, BooleanSupplier current, Position at, long firstMissing, long sourceStart, Runnable then) {
         String text =
                 "the source deleted offsets " + firstMissing + " to " + (sourceStart - 1) + " before they were copied";
         if (mirror.config().haltOnRetentionGap()) {
-            halt(part, current, firstMissing, sourceStart, text + "; retention.gap.policy is halt");
+            halt(part, current, firstMissing, sourceStart, text + "; retention.gap.policy is halt", howToGoOn());
             return;
         }
+        Runnable restart = () -> restart(part, current, at, firstMissing, sourceStart, text, then);
+        if (at.startOffset() == at.endOffset() || mayTruncate(part)) {
+            restart.run();
+            return;
+        }
+        part.note = text + "; waiting for the source's topic configs before local records are deleted";
+        retention.check(part.id.topic(), current, verdict -> {
+            if (!current.getAsBoolean()) {
+                return;
+            }
+            part.note = null;
+            switch (verdict) {
+                case DELETE -> restart.run();
+                case UNKNOWN -> gap(part, current, at, firstMissing, sourceStart, then);
+                case HELD, OWN_RETENTION ->
+                    halt(part, current, firstMissing, sourceStart, text + kept(at, verdict), howToTruncate(part));
+            }
+        });
+    }
+
+    private boolean mayTruncate(MirrorPart part) {
+        return Lifecycle.onCommand(part.state)
+                && mirror.cluster()
+                        .topic(part.id.topic())
+                        .filter(topic -> topic.permits().contains(Permit.TRUNCATE_LOCAL))
+                        .isPresent();
+    }
+
+    private static String kept(Position at, RetentionGuard.Verdict verdict) {
+        return "; continuing would delete " + (at.endOffset() - at.startOffset()) + " local offsets, ["
+                + at.startOffset()
+                + ", " + at.endOffset() + "), which are kept because "
+                + (verdict == RetentionGuard.Verdict.HELD
+                        ? "a retention change is held"
+                        : "the destination topic has its own retention");
+    }
+
+    private String howToTruncate(MirrorPart part) {
+        return ". To delete them and continue at the source's log start offset, run kagami mirrors --recover --mirror "
+                + mirror.name() + " --topics " + part.id.topic() + " --truncate-local";
+    }
+
+    private void restart(
+            MirrorPart part,
+            BooleanSupplier current,
+            Position at,
+            long firstMissing,
+            long sourceStart,
+            String text,
+            Runnable then) {
         LOG.atWarn()
                 .addKeyValue("mirror", mirror.name())
                 .addKeyValue("topic", part.id.topic())
@@ -126,7 +181,8 @@ final class Removal {
     }
 
     /** The loss is as real as if the mirror went on. */
-    private void halt(MirrorPart part, BooleanSupplier current, long firstMissing, long sourceStart, String text) {
+    private void halt(
+            MirrorPart part, BooleanSupplier current, long firstMissing, long sourceStart, String text, String remedy) {
         LedgerEntry entry = new LedgerEntry(
                 mirror.turns().nowMs(),
                 mirror.name(),
@@ -144,7 +200,7 @@ final class Removal {
                 mirror.ledger().add(entry),
                 written -> {
                     if (current.getAsBoolean()) {
-                        failed.accept(part, Failure.permanent(text + howToGoOn()));
+                        failed.accept(part, Failure.permanent(text + remedy));
                     }
                 },
                 failure -> {

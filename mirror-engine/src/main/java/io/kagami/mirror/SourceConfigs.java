@@ -1,11 +1,16 @@
 package io.kagami.mirror;
 
+import io.kagami.mirror.core.EffectiveConfigs;
 import io.kagami.protocol.client.Reply;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
@@ -15,29 +20,29 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 import org.apache.kafka.common.protocol.Errors;
 
-/**
- * Reads the overrides of topics at the source, many topics per request: what somebody set for the topic. Of defaults only those of retention
- * that are others here: else records that the source keeps would go. Loop only.
- */
+/** Reads the effective configs of source topics in batches, and remembers the last result for each. Used on the mirror's loop only. */
 final class SourceConfigs {
     private static final byte TOPIC = 2;
     private static final byte DYNAMIC_TOPIC_CONFIG = 1;
     private static final int TOPICS_PER_REQUEST = 200;
-    private static final Set<String> KEEPING = Set.of("retention.ms", "retention.bytes", "cleanup.policy");
+    /** A topic is read before it is created, so a result is kept this long without a destination topic. */
+    private static final long UNUSED_KEPT_MS = 60_000;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final String otherwise;
+    private final Map<String, Result> results = new HashMap<>();
+
+    private record Result(Optional<EffectiveConfigs> configs, boolean denied, long atMs) {}
 
     /**
-     * What was read.
+     * The outcome of one read.
      *
-     * @param overrides by topic; a topic that could not be read is missing
-     * @param problems why not
+     * @param configs by topic; a topic that could not be read is missing
+     * @param problems why topics are missing
      */
-    record Found(Map<String, Map<String, String>> overrides, List<Problem> problems) {}
+    record Found(Map<String, EffectiveConfigs> configs, List<Problem> problems) {}
 
-    /** @param topic null when it is about all */
+    /** @param topic null when it concerns all topics */
     record Problem(String topic, String text) {
         @Override
         public String toString() {
@@ -45,11 +50,28 @@ final class SourceConfigs {
         }
     }
 
-    /** @param otherwise what holds for a topic whose overrides can't be read */
-    SourceConfigs(MirrorContext mirror, SourceCluster source, String otherwise) {
-        this.otherwise = otherwise;
+    SourceConfigs(MirrorContext mirror, SourceCluster source) {
         this.mirror = mirror;
         this.source = source;
+    }
+
+    /** Empty if the topic has not been read since the broker started. */
+    Optional<EffectiveConfigs> last(String topic) {
+        return Optional.ofNullable(results.get(topic)).flatMap(Result::configs);
+    }
+
+    /** Whether the last response for the topic was an authorization failure. */
+    boolean isDenied(String topic) {
+        Result result = results.get(topic);
+        return result != null && result.denied();
+    }
+
+    /** Forgets the results of all other topics. */
+    void retain(Set<String> topics) {
+        long oldestMs = mirror.turns().elapsedMs() - UNUSED_KEPT_MS;
+        results.entrySet()
+                .removeIf(each ->
+                        !topics.contains(each.getKey()) && each.getValue().atMs() < oldestMs);
     }
 
     /** {@code done} runs once, also when the source refuses. */
@@ -73,49 +95,57 @@ final class SourceConfigs {
         source.sendToAny(
                 new DescribeConfigsRequestData().setResources(resources),
                 reply -> {
-                    accept(reply, found);
+                    accept(topics.subList(from, to), reply, found);
                     readFrom(topics, to, found, done);
                 },
                 failure -> {
-                    found.problems()
-                            .add(new Problem(
-                                    null,
-                                    "topic overrides of the source can't be read, " + otherwise + ": "
-                                            + SourceCluster.text(failure)));
+                    found.problems().add(unreadable(null, SourceCluster.text(failure)));
                     done.accept(found);
                 });
     }
 
-    private void accept(Reply reply, Found found) {
+    private void accept(List<String> requested, Reply reply, Found found) {
+        Set<String> missing = new TreeSet<>(requested);
         try (reply) {
-            DescribeConfigsResponseData body = (DescribeConfigsResponseData) reply.body();
-            for (DescribeConfigsResult result : body.results()) {
-                Errors error = Errors.forCode(result.errorCode());
-                source.faults().onResponse(AclOperation.DESCRIBE_CONFIGS, result.resourceName(), result.errorCode());
-                if (error != Errors.NONE) {
-                    found.problems()
-                            .add(new Problem(
-                                    result.resourceName(),
-                                    "overrides of the source can't be read (" + error.name() + "), " + otherwise));
-                } else {
-                    found.overrides().put(result.resourceName(), overridesOf(result));
+            for (DescribeConfigsResult result : ((DescribeConfigsResponseData) reply.body()).results()) {
+                if (missing.remove(result.resourceName())) {
+                    accept(result, found);
                 }
             }
         }
+        missing.forEach(topic -> found.problems().add(unreadable(topic, "the response omits the topic")));
     }
 
-    private Map<String, String> overridesOf(DescribeConfigsResult result) {
-        Map<String, String> overrides = new TreeMap<>();
+    private void accept(DescribeConfigsResult result, Found found) {
+        String topic = result.resourceName();
+        Errors error = Errors.forCode(result.errorCode());
+        source.faults().onResponse(AclOperation.DESCRIBE_CONFIGS, topic, result.errorCode());
+        long nowMs = mirror.turns().elapsedMs();
+        if (error == Errors.NONE) {
+            EffectiveConfigs configs = configsOf(result);
+            found.configs().put(topic, configs);
+            results.put(topic, new Result(Optional.of(configs), false, nowMs));
+        } else {
+            found.problems().add(unreadable(topic, error.name()));
+            results.put(topic, new Result(last(topic), error == Errors.TOPIC_AUTHORIZATION_FAILED, nowMs));
+        }
+    }
+
+    private static Problem unreadable(String topic, String reason) {
+        return new Problem(topic, "the source's topic configs cannot be read (" + reason + "), what is set here stays");
+    }
+
+    private static EffectiveConfigs configsOf(DescribeConfigsResult result) {
+        Map<String, String> values = new HashMap<>();
+        Set<String> overridden = new HashSet<>();
         for (DescribeConfigsResourceResult config : result.configs()) {
-            if (config.value() == null || config.isSensitive()) {
-                continue;
-            }
-            boolean keeps = KEEPING.contains(config.name())
-                    && !config.value().equals(mirror.cluster().configDefault(config.name()));
-            if (config.configSource() == DYNAMIC_TOPIC_CONFIG || keeps) {
-                overrides.put(config.name(), config.value());
+            if (config.value() != null && !config.isSensitive()) {
+                values.put(config.name(), config.value());
+                if (config.configSource() == DYNAMIC_TOPIC_CONFIG) {
+                    overridden.add(config.name());
+                }
             }
         }
-        return overrides;
+        return EffectiveConfigs.of(values, overridden);
     }
 }

@@ -1,5 +1,11 @@
 package io.kagami.mirror;
 
+import io.kagami.mirror.core.ConfigRules.Action;
+import io.kagami.mirror.core.ConfigRules.Change;
+import io.kagami.mirror.core.DestinationConfigs;
+import io.kagami.mirror.core.EffectiveConfigs;
+import io.kagami.mirror.core.RetentionRules;
+import io.kagami.protocol.Printable;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -7,56 +13,65 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import org.apache.kafka.common.acl.AclOperation;
 
 /**
- * The overrides that topics about to be created get. Without the right to describe them the defaults are used, and a note says so; a
- * key that this broker does not have is left out and named. Loop only.
+ * Determines the overrides with which mirror topics are created. A topic whose source configs cannot be read gets placeholders that keep every
+ * record. A value that this broker refuses is left out and named. Used on the mirror's loop only.
  */
 final class TopicOverrides {
     private static final int NOTES_MAX = 20;
 
     private final MirrorContext mirror;
     private final SourceConfigs configs;
-    private final SourceFaults faults;
     private final Deque<String> notes = new ArrayDeque<>();
 
-    TopicOverrides(MirrorContext mirror, SourceCluster source) {
+    /** @param warning for the result of the start command, or null */
+    record Initial(Map<String, String> overrides, String warning) {}
+
+    TopicOverrides(MirrorContext mirror, SourceConfigs configs) {
         this.mirror = mirror;
-        this.faults = source.faults();
-        this.configs = new SourceConfigs(mirror, source, "defaults are used");
+        this.configs = configs;
     }
 
     List<String> notes() {
         return List.copyOf(notes);
     }
 
-    /** {@code done} runs once, also when the source refuses: what could not be read is missing in the map. */
-    void read(List<String> topics, Consumer<Map<String, Map<String, String>>> done) {
+    /** {@code done} runs once with an entry for each topic, also when the source refuses. */
+    void read(List<String> topics, Consumer<Map<String, Initial>> done) {
         configs.read(topics, found -> {
-            // A missing ACL is reported by SourceFaults, for as long as it is missing.
-            found.problems().stream()
-                    .filter(problem -> !faults.isDenied(AclOperation.DESCRIBE_CONFIGS, problem.topic()))
-                    .forEach(problem -> note(problem.toString()));
-            Map<String, Map<String, String>> usable = new HashMap<>();
-            found.overrides().forEach((topic, overrides) -> usable.put(topic, usable(topic, overrides)));
-            done.accept(usable);
+            DestinationConfigs blank = mirror.destinationConfigs(Map.of());
+            Map<String, Initial> byTopic = new HashMap<>();
+            for (String topic : topics) {
+                EffectiveConfigs source = found.configs().get(topic);
+                byTopic.put(
+                        topic,
+                        source == null
+                                ? new Initial(RetentionRules.placeholders(blank), unreadWarning(topic))
+                                : new Initial(usable(topic, blank.changes(source, true)), null));
+            }
+            done.accept(byTopic);
         });
     }
 
-    private Map<String, String> usable(String topic, Map<String, String> overrides) {
+    private String unreadWarning(String topic) {
+        return "the source's topic configs cannot be read, so they are not synced, and the destination keeps every record"
+                + " above the source's log start offset; "
+                + (configs.isDenied(topic)
+                        ? ConfigSync.ACL_REMEDY
+                        : "the mirror retries, and --describe shows the cause");
+    }
+
+    private Map<String, String> usable(String topic, List<Change> changes) {
         Map<String, String> usable = new TreeMap<>();
-        overrides.forEach((key, value) -> {
-            if (mirror.config().propertiesExclude().includes(key)) {
-                return;
-            }
-            String problem = mirror.cluster().configProblem(key, value);
-            if (problem == null) {
-                usable.put(key, value);
+        for (Change change : changes) {
+            if (change.action() == Action.APPLY) {
+                usable.put(change.key(), change.value());
             } else {
-                note("topic " + topic + ": override " + key + "=" + value + " was left out: " + problem);
+                note(Printable.text("topic " + topic + ": override " + change.key() + "=" + change.value()
+                        + " was left out: " + change.why()));
             }
-        });
+        }
         return usable;
     }
 

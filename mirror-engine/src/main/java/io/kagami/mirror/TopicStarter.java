@@ -18,9 +18,12 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -37,12 +40,17 @@ final class TopicStarter {
     private final CutFinder cuts;
     private final TopicOverrides overrides;
 
-    TopicStarter(MirrorContext mirror, SourceCluster source, SourceMirrors sourceMirrors, CutFinder cuts) {
+    TopicStarter(
+            MirrorContext mirror,
+            SourceCluster source,
+            SourceMirrors sourceMirrors,
+            CutFinder cuts,
+            SourceConfigs configs) {
         this.mirror = mirror;
         this.source = source;
         this.sourceMirrors = sourceMirrors;
         this.cuts = cuts;
-        this.overrides = new TopicOverrides(mirror, source);
+        this.overrides = new TopicOverrides(mirror, configs);
     }
 
     /** Sentences on topic overrides that were not taken over, newest last, bounded. */
@@ -192,20 +200,14 @@ final class TopicStarter {
             done.accept(List.of());
             return;
         }
-        List<String> missing = new ArrayList<>();
-        for (String name : names) {
-            if (mirror.cluster().topic(name).isEmpty()) {
-                missing.add(name);
-            }
-        }
-        overrides.read(missing, byTopic -> new Batch(names, answer, byTopic, permits, done).more());
+        overrides.read(names, byTopic -> new Batch(names, answer, byTopic, permits, done).more());
     }
 
     /** Several topics on their way, at most {@link #TOPICS_AT_ONCE}. */
     private final class Batch {
         private final Deque<String> left;
         private final ClusterMetadata answer;
-        private final Map<String, Map<String, String>> configs;
+        private final Map<String, TopicOverrides.Initial> configs;
         private final Consumer<List<TopicResult>> done;
         private final List<TopicResult> results = new ArrayList<>();
         private final Set<Permit> permits;
@@ -215,7 +217,7 @@ final class TopicStarter {
         Batch(
                 List<String> names,
                 ClusterMetadata answer,
-                Map<String, Map<String, String>> configs,
+                Map<String, TopicOverrides.Initial> configs,
                 Set<Permit> permits,
                 Consumer<List<TopicResult>> done) {
             this.left = new ArrayDeque<>(names);
@@ -233,15 +235,18 @@ final class TopicStarter {
                 String name = left.poll();
                 mirror.turns()
                         .post(() -> startOne(
-                                answer.topics().get(name),
-                                configs.getOrDefault(name, Map.of()),
-                                permits,
-                                this::finished));
+                                answer.topics().get(name), configs.get(name).overrides(), permits, this::finished));
             }
         }
 
         private void finished(TopicResult result) {
-            results.add(result);
+            String notes = Stream.of(
+                            result.errorMessage(),
+                            configs.get(result.topic()).warning(),
+                            Exclusion.isVendorTopic(mirror.config(), result.topic()) ? Exclusion.VENDOR_ADVICE : null)
+                    .filter(Objects::nonNull)
+                    .collect(Collectors.joining("; "));
+            results.add(result.errorCode() != 0 || notes.isEmpty() ? result : result(result.topic(), (short) 0, notes));
             running--;
             if (results.size() == all) {
                 done.accept(results);

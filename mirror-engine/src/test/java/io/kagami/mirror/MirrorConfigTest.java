@@ -83,6 +83,14 @@ class MirrorConfigTest {
     }
 
     @Test
+    void excludingTheAliasExcludesKafkasNameToo() {
+        assertThat(with("topic.properties.exclude", "mirror.support.unclean.leader.election")
+                        .propertiesExclude()
+                        .includes("mirror.unclean.leader.election.enable"))
+                .isTrue();
+    }
+
+    @Test
     void anInvalidStoredConfigurationIsReadWithAllItsProblems() {
         MirrorConfig config =
                 MirrorConfig.read(Map.of("bootstrap.servers", "a:1 b:2", "salvage", "sure", "topics.exclude", "("));

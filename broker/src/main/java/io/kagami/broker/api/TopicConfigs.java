@@ -5,6 +5,8 @@ import static org.apache.kafka.common.config.ConfigDef.Range.between;
 
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.log.LogOptions;
+import io.kagami.mirror.core.ConfigRules;
+import io.kagami.mirror.core.RetentionRules;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -25,7 +27,7 @@ import org.apache.kafka.common.config.TopicConfig;
 /** All topic-level keys of Kafka 4.4 and the ones of mirroring: type, default, check, broker-level name, documentation. Stateless. */
 public final class TopicConfigs {
     /** Whether a mirror topic may follow its source through an unclean election, or fails instead. */
-    public static final String MIRROR_UNCLEAN_ELECTION = "mirror.support.unclean.leader.election";
+    public static final String MIRROR_UNCLEAN_ELECTION = ConfigRules.UNCLEAN_ELECTION;
 
     private static final String LEADER_THROTTLED = "leader.replication.throttled.replicas";
     private static final String FOLLOWER_THROTTLED = "follower.replication.throttled.replicas";
@@ -109,6 +111,9 @@ public final class TopicConfigs {
 
     /** The value that holds: the topic's override, else the broker's, else Kafka's default. Null only for an unset internal key. */
     public static String value(String name, Map<String, String> overrides, Map<String, String> defaults) {
+        if (name.equals(MIRROR_UNCLEAN_ELECTION) || name.equals(ConfigRules.UNCLEAN_ELECTION_ALIAS)) {
+            return String.valueOf(ConfigRules.followsUncleanElection(overrides));
+        }
         String value = overrides.get(name);
         if (value == null) {
             value = defaults.get(name);
@@ -223,6 +228,7 @@ public final class TopicConfigs {
         defineStorage(def);
         defineRecords(def);
         defineReplication(def);
+        defineMirroring(def);
         return def;
     }
 
@@ -451,13 +457,6 @@ public final class TopicConfigs {
                 "Replicas whose replication is throttled at the follower: [partitionId]:[brokerId] pairs, or * for all.");
         add(
                 def,
-                MIRROR_UNCLEAN_ELECTION,
-                ConfigDef.Type.BOOLEAN,
-                false,
-                null,
-                "Whether a mirror topic follows its source after an unclean leader election there, which cuts records here.");
-        add(
-                def,
                 TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG,
                 ConfigDef.Type.BOOLEAN,
                 false,
@@ -505,6 +504,19 @@ public final class TopicConfigs {
                 false,
                 null,
                 TopicConfig.REMOTE_LOG_DELETE_ON_DISABLE_DOC);
+    }
+
+    private static void defineMirroring(ConfigDef def) {
+        String unclean =
+                "Whether a mirror topic truncates the records that its source lost in an unclean leader election.";
+        add(def, MIRROR_UNCLEAN_ELECTION, ConfigDef.Type.BOOLEAN, false, null, unclean);
+        String alias = "Alias of " + MIRROR_UNCLEAN_ELECTION + ", which takes precedence.";
+        add(def, ConfigRules.UNCLEAN_ELECTION_ALIAS, ConfigDef.Type.BOOLEAN, false, null, alias);
+        String placeholders = "Set by a mirror: the overrides that stand in for unreadable source configs.";
+        def.defineInternal(
+                RetentionRules.PLACEHOLDERS, ConfigDef.Type.STRING, null, null, Importance.LOW, placeholders);
+        String held = "Set by a mirror: the log start offset does not follow the source's until --accept-config.";
+        def.defineInternal(RetentionRules.START_HELD, ConfigDef.Type.BOOLEAN, null, null, Importance.LOW, held);
     }
 
     private static Map<String, String> brokerKeys() {

@@ -6,6 +6,7 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.partition.CleaningGate;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster;
@@ -31,6 +32,7 @@ final class ClusterMetadataPort implements LocalCluster {
     private final BiFunction<String, String, String> configProblem;
     private final UnaryOperator<String> configDefault;
     private final Predicate<TopicImage> stopped;
+    private final CleaningGate cleaning;
 
     /**
      * @param configProblem of a topic key and value: null, or why a topic can't have it
@@ -41,7 +43,9 @@ final class ClusterMetadataPort implements LocalCluster {
             Cluster cluster,
             BiFunction<String, String, String> configProblem,
             UnaryOperator<String> configDefault,
-            Predicate<TopicImage> stopped) {
+            Predicate<TopicImage> stopped,
+            CleaningGate cleaning) {
+        this.cleaning = cleaning;
         this.cluster = cluster;
         this.stopped = stopped;
         this.configProblem = configProblem;
@@ -207,6 +211,16 @@ final class ClusterMetadataPort implements LocalCluster {
     public Map<String, String> configs(String topic) {
         TopicImage here = cluster.image().topics().get(topic);
         return here == null ? Map.of() : here.configs();
+    }
+
+    @Override
+    public void allowCleaning(String topic, Map<String, String> configs) {
+        topic(topic).ifPresent(local -> cleaning.allow(local.topicId(), TopicConfigs.logOptions(configs, Map.of())));
+    }
+
+    @Override
+    public void suspendCleaning(String topic) {
+        topic(topic).ifPresent(local -> cleaning.suspend(local.topicId()));
     }
 
     @Override

@@ -49,6 +49,7 @@ public final class PartitionTable implements Partitions {
     private final PartitionLoops loops;
     private final BiFunction<String, Map<String, String>, LogOptions> logOptions;
     private final Supplier<Map<String, String>> topicDefaults;
+    private final CleaningGate cleaning = new CleaningGate();
     private volatile Tables tables = new Tables(Map.of(), Map.of());
     private volatile ClusterImage image;
     private volatile Phases phases = (topic, partition) -> null;
@@ -501,8 +502,9 @@ public final class PartitionTable implements Partitions {
 
     /** Lets every partition delete segments that are too old or too many. */
     public void retain(long nowMs) {
+        cleaning.prune(image);
         for (LocalPartition each : tables.byName.values()) {
-            onOwner(each, log -> log.retain(nowMs, each.cleanBound(mirroring(each))));
+            onOwner(each, log -> log.retain(nowMs, cleanBound(each, log)));
         }
     }
 
@@ -515,7 +517,7 @@ public final class PartitionTable implements Partitions {
                 all.add(new Cleanable(
                         each.toString(),
                         log,
-                        () -> each.cleanBound(mirroring(each)),
+                        () -> cleanBound(each, log),
                         each.owner(),
                         () -> onOwner(each, PartitionTable::requireOnline)));
             }
@@ -533,6 +535,17 @@ public final class PartitionTable implements Partitions {
         if (log.offline()) {
             throw new StorageFault("log " + log.name() + " failed while it was compacted", null);
         }
+    }
+
+    public CleaningGate cleaning() {
+        return cleaning;
+    }
+
+    private long cleanBound(LocalPartition partition, PartitionLog log) {
+        long bound = partition.cleanBound(mirroring(partition));
+        boolean suspended =
+                mirroredTopic(partition).isPresent() && !cleaning.allows(partition.topicId(), log.options());
+        return suspended ? Math.min(bound, log.view().startOffset()) : bound;
     }
 
     /** Whether the durable state says that the partition is aligned with its source and follows it. */

@@ -3,6 +3,7 @@ package io.kagami.broker.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.broker.api.TopicConfigs;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.TopicImage;
@@ -131,6 +132,28 @@ class PartitionTableTest {
 
     private static <T> T get(CompletionStage<T> stage) throws Exception {
         return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void aMirrorTopicIsCleanedOnlyWithTheLimitsThatItsMirrorAllowed() throws Exception {
+        LogOptions week = TopicConfigs.logOptions(Map.of(), Map.of());
+        table = new PartitionTable(logs, loops, (topic, overrides) -> week, Map::of);
+        apply(image.with(topic(ID, "m", Desired.MIRRORING, 0)));
+        get(partition(0).appendMirrored(0, batch(0, 0)));
+        assertCleanedUpTo(0);
+        table.cleaning().allow(ID, TopicConfigs.logOptions(Map.of("retention.ms", "-1"), Map.of()));
+        assertCleanedUpTo(0);
+        table.cleaning().allow(ID, week);
+        table.cleaning().suspend(ID);
+        assertCleanedUpTo(0);
+        table.cleaning().allow(ID, week);
+        assertCleanedUpTo(1);
+    }
+
+    private void assertCleanedUpTo(long offset) throws Exception {
+        assertThat(table.cleanables().get(0).bound().getAsLong()).isEqualTo(offset);
+        table.retain(TimeUnit.DAYS.toMillis(30));
+        assertThat(get(partition(0).advanceStart(0)).startOffset()).isEqualTo(offset);
     }
 
     @Test

@@ -11,6 +11,11 @@ import java.util.function.UnaryOperator;
 
 /** How the overrides of a topic are brought to what the source has, key by key. What may remove records here waits for an operator. */
 public final class ConfigRules {
+    /** Topic config: whether records that the source lost in an unclean leader election are truncated on the destination too. */
+    public static final String UNCLEAN_ELECTION = "mirror.unclean.leader.election.enable";
+    /** An alias, which applies where {@link #UNCLEAN_ELECTION} is not set. */
+    public static final String UNCLEAN_ELECTION_ALIAS = "mirror.support.unclean.leader.election";
+
     private static final String CLEANUP = "cleanup.policy";
     private static final String DELETE = "delete";
 
@@ -69,6 +74,12 @@ public final class ConfigRules {
             changes.add(new Change(key, wanted, loss == null ? Action.APPLY : Action.HELD, loss));
         }
         return changes;
+    }
+
+    public static boolean followsUncleanElection(Map<String, String> overrides) {
+        String alias = overrides.getOrDefault(UNCLEAN_ELECTION_ALIAS, "false");
+        return Boolean.parseBoolean(
+                overrides.getOrDefault(UNCLEAN_ELECTION, alias).trim());
     }
 
     /** Null, or how the change may remove records. */

@@ -95,6 +95,15 @@ public interface LocalCluster {
     /** Overrides of a local topic; empty when there is none. */
     Map<String, String> configs(String topic);
 
+    /**
+     * Lets retention and compaction run on a mirror topic for as long as these configs are in effect for it. Before this call, and after a
+     * restart, they remove nothing above the log start offset. A cluster that never cleans its logs can ignore it.
+     */
+    default void allowCleaning(String topic, Map<String, String> configs) {}
+
+    /** Withdraws {@link #allowCleaning}. */
+    default void suspendCleaning(String topic) {}
+
     /** No producer id up to this one is handed out any more, also not from a block that a broker has in hand. */
     CompletionStage<Void> passProducerId(long producerId);
 

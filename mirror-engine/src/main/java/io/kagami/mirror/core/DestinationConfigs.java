@@ -1,0 +1,74 @@
+package io.kagami.mirror.core;
+
+import io.kagami.mirror.core.ConfigRules.Action;
+import io.kagami.mirror.core.ConfigRules.Change;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+/**
+ * The configs of a destination topic, and how they compare with the source's.
+ *
+ * @param defaults the broker's default for a key, or null
+ * @param excluded whether {@code topic.properties.exclude} matches a key
+ * @param problem why the broker refuses a key and value, or null
+ */
+public record DestinationConfigs(
+        Map<String, String> overrides,
+        UnaryOperator<String> defaults,
+        Predicate<String> excluded,
+        BinaryOperator<String> problem) {
+
+    /** The value in effect, or null for an unknown key. */
+    public String value(String key) {
+        String override = overrides.get(key);
+        return override == null ? defaults.apply(key) : override.trim();
+    }
+
+    /** What a sync would change. A placeholder was never the source's value, so its replacement is not held. */
+    public List<Change> changes(EffectiveConfigs source, boolean accepted) {
+        List<String> placeholders = RetentionRules.placeholderKeys(this);
+        Predicate<String> untouched = excluded.or(RetentionRules.MARKERS::contains);
+        return ConfigRules.compare(source.overridesFor(defaults), overrides, untouched, accepted, defaults, problem)
+                .stream()
+                .map(change -> change.action() == Action.HELD && placeholders.contains(change.key())
+                        ? new Change(change.key(), change.value(), Action.APPLY, null)
+                        : change)
+                .toList();
+    }
+
+    /**
+     * One sentence for each held or refused change, and for each other value whose difference an application can notice.
+     *
+     * @param held introduces a held change
+     */
+    public List<String> differences(EffectiveConfigs source, boolean accepted, String held) {
+        List<String> sentences = new ArrayList<>();
+        Set<String> named = new HashSet<>();
+        for (Change change : changes(source, accepted)) {
+            if (change.action() != Action.APPLY) {
+                named.add(change.key());
+                sentences.add(
+                        change.action() == Action.HELD
+                                ? held + ": " + change.why()
+                                : change.key() + "=" + change.value() + " of the source is left out: " + change.why());
+            }
+        }
+        new TreeMap<>(source.values()).forEach((key, wanted) -> {
+            String actual = value(key);
+            if (EffectiveConfigs.isNoticeable(key)
+                    && !named.contains(key)
+                    && !wanted.trim().equals(actual)) {
+                sentences.add(key + " is " + wanted + " on the source and " + (actual == null ? "unset" : actual)
+                        + " on the destination" + (excluded.test(key) ? " (topic.properties.exclude)" : ""));
+            }
+        });
+        return sentences;
+    }
+}
