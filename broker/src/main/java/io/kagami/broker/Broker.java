@@ -330,7 +330,8 @@ public final class Broker implements AutoCloseable {
                         clock,
                         registry,
                         Broker::problem,
-                        this::topicDefault));
+                        this::topicDefault,
+                        partitions.cleaning()));
         partitions.phases(mirrors::phase);
         groups.openTransactions();
         families.add(mirrors.handlers(admission));

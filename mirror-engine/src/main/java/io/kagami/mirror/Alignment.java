@@ -4,6 +4,7 @@ import io.kagami.mirror.CutFinder.Found;
 import io.kagami.mirror.Questions.Answer;
 import io.kagami.mirror.Questions.Question;
 import io.kagami.mirror.SourceCluster.Leader;
+import io.kagami.mirror.core.ConfigRules;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.LastPosition;
@@ -27,7 +28,7 @@ import java.util.function.BooleanSupplier;
  */
 final class Alignment {
     /** Topic config: whether records that the source lost in an unclean election are cut here as well. */
-    static final String FOLLOW_UNCLEAN = "mirror.support.unclean.leader.election";
+    static final String FOLLOW_UNCLEAN = ConfigRules.UNCLEAN_ELECTION;
 
     private static final long LOCAL_WAIT_MS = 200;
     private static final long RETRY_INITIAL_MS = 100;
@@ -88,6 +89,7 @@ final class Alignment {
             Questions questions,
             SourceMirrors sourceMirrors,
             CutFinder cuts,
+            RetentionGuard retention,
             Outcome outcome) {
         this.mirror = mirror;
         this.source = source;
@@ -97,7 +99,7 @@ final class Alignment {
         this.convergence = new Convergence(mirror, source, outcome::leftAlone);
         this.outcome = outcome;
         this.guard = new CutGuard(source, sourceMirrors);
-        this.removal = new Removal(mirror, source, convergence, guard, outcome::failed);
+        this.removal = new Removal(mirror, source, convergence, guard, retention, outcome::failed);
     }
 
     /** The action of LOG_ALIGNMENT. */
@@ -456,7 +458,7 @@ final class Alignment {
     }
 
     private boolean follows(MirrorPart part) {
-        return "true".equalsIgnoreCase(mirror.cluster().configs(part.id.topic()).get(FOLLOW_UNCLEAN));
+        return ConfigRules.followsUncleanElection(mirror.cluster().configs(part.id.topic()));
     }
 
     /** What an operator permits holds for the alignment that he asked for, not for those that errors lead to later. */

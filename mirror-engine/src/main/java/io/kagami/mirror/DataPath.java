@@ -168,7 +168,7 @@ final class DataPath implements SourceFetcher.Listener {
         boolean empty = at.startOffset() == at.endOffset() && part.appendsInFlight == 0;
         Leader leader = source.leader(part.id.topic(), part.id.partition());
         Walk walk = BatchWalker.walk(batches, true);
-        if (!empty && part.sourceStart >= asked.offset()) {
+        if (!empty && part.sourceStart >= asked.offset() && !starts.keeps(part)) {
             // the source keeps nothing of what is here, so nothing can be compared, and its first batch may reach below
             // its start: ours goes first
             from.move(part, asked);

@@ -60,7 +60,9 @@ final class Mirror implements DataPath.Events, Alignment.Outcome, Discovery.Part
         this.source = new SourceCluster(mirror, client, pinned, this::onForeign);
         this.states = new PartitionStates(mirror, source, this);
         Questions questions = new Questions(mirror, source);
-        this.data = new DataPath(mirror, this, new LogStartFollower(mirror));
+        this.syncs = new Syncs(mirror, source, parts::values);
+        RetentionGuard retention = new RetentionGuard(mirror, syncs.configSync());
+        this.data = new DataPath(mirror, this, new LogStartFollower(mirror, retention));
         this.fetchers = new Fetchers(mirror, source, data);
         this.compaction = new CompactionWatch(mirror, source, fetchers);
         BatchProbe probe = new BatchProbe(mirror, source);
@@ -69,11 +71,11 @@ final class Mirror implements DataPath.Events, Alignment.Outcome, Discovery.Part
         fetchers.holdBack(priority::holds);
         this.sourceMirrors = new SourceMirrors(mirror, source);
         CutFinder cuts = new CutFinder(mirror, source, questions, probe);
-        this.alignment = new Alignment(mirror, source, questions, sourceMirrors, cuts, this);
-        this.starter = new TopicStarter(mirror, source, sourceMirrors, cuts);
+        this.alignment = new Alignment(mirror, source, questions, sourceMirrors, cuts, retention, this);
+        this.starter = new TopicStarter(
+                mirror, source, sourceMirrors, cuts, syncs.configSync().sourceConfigs());
         this.discovery =
                 new Discovery(mirror, source, fetchers, questions, sourceMirrors, starter, data, compaction, this);
-        this.syncs = new Syncs(mirror, source, parts::values);
         this.epochs = new EpochRaise(
                 mirror, source, part -> states.event(part, () -> Lifecycle.onEpochRaised(part.state)), this::failed);
         this.stopping =

@@ -1,12 +1,14 @@
 package io.kagami.mirror;
 
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.DestinationConfigs;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.LossLedger;
 import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.SyncedOffsets;
+import java.util.Map;
 
 /**
  * What the parts of one mirror share.
@@ -62,9 +64,16 @@ record MirrorContext(
         return settings.options();
     }
 
-    /** Whether the topic's overrides here, which are the source's, say that it is compacted. */
+    /** The configs of a topic of this mirror that has these overrides. */
+    DestinationConfigs destinationConfigs(Map<String, String> overrides) {
+        return new DestinationConfigs(
+                overrides, cluster::configDefault, config().propertiesExclude()::includes, cluster::configProblem);
+    }
+
+    /** Whether the destination topic is compacted, by an override or by the broker's default. */
     boolean compacted(String topic) {
-        return cluster.configs(topic).getOrDefault("cleanup.policy", "").contains("compact");
+        String policy = destinationConfigs(cluster.configs(topic)).value("cleanup.policy");
+        return policy != null && policy.contains("compact");
     }
 
     /** Whether the topic is active in this mirror, or would be started by {@code topics.include}. */

@@ -69,7 +69,6 @@ final class MirrorPart {
     CompletableFuture<Void> proof = CompletableFuture.completedFuture(null);
 
     boolean raising;
-    boolean advancing;
     boolean released;
     /** How far the stop is, of a partition that is being stopped. */
     StopSequence stop;

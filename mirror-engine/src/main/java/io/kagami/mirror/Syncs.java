@@ -14,7 +14,7 @@ final class Syncs {
     private final ConfigSync configSync;
 
     Syncs(MirrorContext mirror, SourceCluster source, Supplier<Collection<MirrorPart>> parts) {
-        this.configSync = new ConfigSync(mirror, source);
+        this.configSync = new ConfigSync(mirror, source, this::syncConfigs);
         this.configs = new SyncTimer(
                 mirror, MirrorMeters.CONFIGS, () -> mirror.options().refreshIntervalMs(), configSync::round);
         GroupSync groupSync = new GroupSync(mirror, source, parts);
@@ -26,8 +26,19 @@ final class Syncs {
         return own > 0 ? own : mirror.options().refreshIntervalMs();
     }
 
+    ConfigSync configSync() {
+        return configSync;
+    }
+
+    private void syncConfigs() {
+        configs.now(() -> {});
+    }
+
     /** Intervals or selections may be others now. */
     void configured() {
+        if (configSync.defaultsChanged()) {
+            syncConfigs();
+        }
         configs.soon();
         groups.soon();
     }

@@ -34,6 +34,8 @@ import org.apache.kafka.common.Uuid;
 /** The broker around a simulated mirror: metadata, journal and logs survive its crashes. Every append is checked against the source. */
 final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
     final Map<String, Map<String, String>> configs = new HashMap<>();
+    final Map<String, String> defaults = new HashMap<>(Map.of("retention.ms", "1000"));
+    final Map<String, Map<String, String>> cleaning = new HashMap<>();
     long passedProducerId = -1;
     String clusterId = "here";
     /** Processes that have died. */
@@ -105,6 +107,7 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
     /** The process ends, and what was queued in it; its logs are closed. */
     void die() {
         lives++;
+        cleaning.clear();
         // what is being written when a process ends is there afterwards, or not
         List.copyOf(writing).stream().filter(write -> sim.chance(0.5)).forEach(Runnable::run);
         writing.clear();
@@ -542,7 +545,17 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
 
     @Override
     public String configDefault(String key) {
-        return key.equals("retention.ms") ? "1000" : null;
+        return defaults.get(key);
+    }
+
+    @Override
+    public void allowCleaning(String topic, Map<String, String> values) {
+        cleaning.put(topic, values);
+    }
+
+    @Override
+    public void suspendCleaning(String topic) {
+        cleaning.remove(topic);
     }
 
     @Override
@@ -569,6 +582,7 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
                     ++index,
                     Set.of());
             topics.put(topic, made);
+            this.configs.putIfAbsent(topic, configs);
             leaderEpoch.forEach((p, epoch) -> addLog(made, p, epoch));
             return made;
         });

@@ -5,6 +5,7 @@ import io.kagami.broker.api.MirrorHandler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.partition.CleaningGate;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.mirror.ConfigAdmission;
@@ -91,7 +92,8 @@ public final class BrokerMirrors implements AutoCloseable {
             InstantSource clock,
             MeterRegistry registry,
             BiFunction<String, String, String> configProblem,
-            UnaryOperator<String> configDefault) {
+            UnaryOperator<String> configDefault,
+            CleaningGate cleaning) {
         SalvageLoop salvage = new SalvageLoop(partitions);
         Executor later = CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS);
         StateStore states = new StateStore(
@@ -103,7 +105,7 @@ public final class BrokerMirrors implements AutoCloseable {
         LocalBroker local = new LocalBroker(cluster, partitions, salvage);
         RunningMirrors engine = new RunningMirrors(
                 local,
-                new ClusterMetadataPort(cluster, configProblem, configDefault, states::stopped),
+                new ClusterMetadataPort(cluster, configProblem, configDefault, states::stopped, cleaning),
                 states,
                 ledger,
                 groups,
