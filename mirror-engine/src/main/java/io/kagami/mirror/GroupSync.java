@@ -1,277 +1,340 @@
 package io.kagami.mirror;
 
+import io.kagami.mirror.SourceGroups.Offsets;
 import io.kagami.mirror.SyncTimer.Done;
 import io.kagami.mirror.SyncTimer.Outcome;
 import io.kagami.mirror.core.GroupRules;
 import io.kagami.mirror.core.GroupRules.There;
 import io.kagami.mirror.core.GroupRules.Verdict;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.core.SyncedOffset;
+import io.kagami.mirror.core.SyncedOffset.State;
+import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
-import io.kagami.mirror.ports.LocalPartitions.EpochEnd;
 import io.kagami.mirror.ports.LocalPartitions.Position;
-import io.kagami.mirror.ports.SyncedOffsets;
-import java.util.ArrayDeque;
+import io.kagami.mirror.ports.SyncedOffsets.Key;
+import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.SortedSet;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/**
- * Takes the committed offsets of the source's consumer groups over, for partitions that are MIRRORING. A group with live members here
- * is left alone. Nothing is written at the source. Loop only.
- */
+/** Syncs the committed offsets of the source's groups for partitions that are MIRRORING. Used on the mirror's loop only. */
 final class GroupSync {
-    private static final Logger LOG = LoggerFactory.getLogger(GroupSync.class);
-    private static final int OFFSETS_PER_COMMIT = 500;
-    private static final int NAMED_MAX = 10;
-    private static final int PROBLEMS_MAX = 5;
-    /** Epochs looked at for the epoch of one offset. */
-    private static final int EPOCH_STEPS_MAX = 1000;
+    private static final int READS_IN_FLIGHT = 500;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final SourceGroups groups;
+    private final SyncedGroups synced;
     private final Supplier<Collection<MirrorPart>> parts;
+    private final Set<String> shareGroups = new TreeSet<>();
+    /** Whether the last round that covered a topic did so without an error. */
+    private final Map<String, Boolean> succeeded = new HashMap<>();
 
-    GroupSync(MirrorContext mirror, SourceCluster source, Supplier<Collection<MirrorPart>> parts) {
+    private GroupProblems lastProblems = new GroupProblems();
+
+    /** One offset that was read from the source. */
+    private record Item(Key key, MirrorPart part, There source) {}
+
+    GroupSync(MirrorContext mirror, SourceCluster source, SyncedGroups synced, Supplier<Collection<MirrorPart>> parts) {
         this.mirror = mirror;
         this.source = source;
-        this.groups = new SourceGroups(source);
+        this.synced = synced;
         this.parts = parts;
     }
 
-    void round(Done done) {
-        Map<At, MirrorPart> mirrored = new HashMap<>();
-        for (MirrorPart part : parts.get()) {
-            if (part.phase() == Phase.MIRRORING) {
-                mirrored.put(new At(part.id.topic(), part.id.partition()), part);
-            }
-        }
-        if (mirrored.isEmpty()) {
-            done.with(Outcome.of(null, List.of()));
-        } else {
-            groups.read(mirror.config().syncs().groups(), new Round(mirrored, done));
-        }
+    /** @param stable whether a pending transactional commit is a problem, as it is for a drain */
+    void round(boolean stable, Done done) {
+        new Round(done).start(stable);
     }
 
-    /** One look at all groups. */
+    /** What the last round could not do for these topics. */
+    List<String> problems(Collection<String> topics) {
+        return lastProblems.of(topics);
+    }
+
+    /** Selected groups whose offsets cannot be read. They may consume any topic. */
+    List<String> unsynced() {
+        List<String> notes = new ArrayList<>();
+        if (!shareGroups.isEmpty()) {
+            notes.add("share groups are not synced: " + GroupComparison.named(shareGroups, Printable::of));
+        }
+        Set<String> denied = source.faults().deniedGroups();
+        if (!denied.isEmpty()) {
+            notes.add("groups not synced because of a missing ACL: " + GroupComparison.named(denied, Printable::of));
+        }
+        return notes;
+    }
+
+    /** Why the topic's offsets may differ from the source's in ways that no comparison shows. */
+    List<String> differences(String topic) {
+        List<String> notes = new ArrayList<>(unsynced());
+        if (!succeeded.getOrDefault(topic, false)
+                && !mirror.config().syncs().groups().isEmpty()) {
+            notes.add("group offsets may be out of date: "
+                    + (succeeded.containsKey(topic)
+                            ? "their last sync failed"
+                            : "they were not synced since the topic or the broker was started"));
+        }
+        return notes;
+    }
+
+    void forget(String topic) {
+        succeeded.remove(topic);
+    }
+
     private final class Round implements SourceGroups.Reader {
-        private final Map<At, MirrorPart> mirrored;
         private final Done done;
-        private final Map<SyncedOffsets.Key, Long> seen = new HashMap<>();
-        private final SortedSet<String> active = new TreeSet<>();
-        private final List<String> problems = new ArrayList<>();
-        private int problemCount;
+        private final TopicSelector selected = mirror.config().syncs().groups();
+        private final Map<At, MirrorPart> mirrored = new HashMap<>();
+        private final Map<String, Uuid> topics = new HashMap<>();
+        /** The partitions for which each selected group had an offset on the source. */
+        private final Map<String, List<At>> known = new HashMap<>();
+
+        private final GroupProblems problems = new GroupProblems();
+        private final Set<String> denied = new TreeSet<>();
+        private final Set<String> skipped = new HashSet<>();
         private int groupCount;
         private int offsetCount;
 
-        Round(Map<At, MirrorPart> mirrored, Done done) {
-            this.mirrored = mirrored;
+        Round(Done done) {
             this.done = done;
+        }
+
+        void start(boolean stable) {
+            Set<Uuid> all = new HashSet<>();
+            for (MirrorPart part : parts.get()) {
+                all.add(part.id.topicId());
+                if (part.phase() == Phase.MIRRORING) {
+                    mirrored.put(OffsetCommits.at(part), part);
+                    topics.put(part.id.topic(), part.id.topicId());
+                } else {
+                    notMirroring(part);
+                }
+            }
+            synced.retain(all);
+            if (mirrored.isEmpty()) {
+                lastProblems = problems;
+                source.faults().deniedGroups(Set.of());
+                done.with(Outcome.of(null, List.of()));
+                return;
+            }
+            topics.forEach((topic, id) -> synced.forEach(id, (key, last) -> {
+                At at = new At(topic, key.partition());
+                if (last.state() != State.GONE && mirrored.containsKey(at)) {
+                    known.computeIfAbsent(key.group(), group -> new ArrayList<>())
+                            .add(at);
+                }
+            }));
+            known.keySet().removeIf(group -> !selected.matches(group));
+            List<String> literal = mirror.config().filters().getOrDefault(MirrorKey.GROUPS_INCLUDE, List.of()).stream()
+                    .filter(entry -> TopicSelector.plainName(entry)
+                            && !entry.equals(TopicSelector.ALL)
+                            && selected.matches(entry))
+                    .toList();
+            new SourceGroups(
+                            source,
+                            mirror.turns(),
+                            new SourceGroups.Query(selected, known.keySet(), literal, mirrored.keySet(), stable),
+                            this)
+                    .read();
+        }
+
+        private void notMirroring(MirrorPart part) {
+            problems.postponed(part.id.topic(), "partition " + part.id.partition() + " was not mirroring");
         }
 
         @Override
         public void onProblem(String text) {
-            problemCount++;
-            if (problems.size() < PROBLEMS_MAX) {
-                problems.add(text);
+            problems.failed(text);
+        }
+
+        @Override
+        public void onDenied(String group) {
+            denied.add(group);
+            String text = SourceFaults.groupAclNote(List.of(group)) + ", or add the group to groups.exclude";
+            if (known.containsKey(group)) {
+                known.get(group).forEach(at -> problems.failed(at.topic(), text));
+            } else {
+                problems.failed(text);
             }
         }
 
-        /**
-         * What the source has committed is stored before a commit that goes forward, and after one that goes back: so a crash in between never
-         * makes a later drop at the source look like none.
-         */
         @Override
-        public void onGroups(Map<String, Map<At, There>> committed, Runnable next) {
-            committed.forEach((group, offsets) -> offsets.forEach((at, there) -> {
-                MirrorPart part = mirrored.get(at);
-                if (part != null && there.offset() >= 0 && part.phase() == Phase.MIRRORING) {
-                    OptionalLong known = mirror.synced().last(mirror.name(), key(group, part));
-                    if (known.isEmpty() || there.offset() > known.getAsLong()) {
-                        seen.put(key(group, part), there.offset());
+        public void onGroups(Map<String, Offsets> groups, long requestedAtMs, Runnable next) {
+            List<Item> items = new ArrayList<>();
+            Map<Key, SyncedOffset> toStore = new HashMap<>();
+            groups.forEach((group, offsets) -> {
+                offsets.errors().forEach((at, error) -> onError(group, at, error));
+                offsets.committed()
+                        .forEach((at, value) -> items.add(new Item(key(group, at), mirrored.get(at), value)));
+                for (At at : known.getOrDefault(group, List.of())) {
+                    SyncedOffset last = offsets.has(at) ? null : synced.get(key(group, at));
+                    if (last != null) {
+                        toStore.put(key(group, at), last.with(State.GONE));
                     }
                 }
-            }));
-            store(() -> nextGroup(new ArrayDeque<>(committed.entrySet()), () -> store(next)));
-        }
-
-        private void store(Runnable next) {
-            if (seen.isEmpty()) {
-                next.run();
-                return;
-            }
-            Map<SyncedOffsets.Key, Long> values = Map.copyOf(seen);
-            seen.clear();
-            source.onLoop(mirror.synced().put(mirror.name(), values), stored -> next.run(), failure -> {
-                onProblem("the offsets seen at the source could not be stored: " + SourceCluster.text(failure));
-                next.run();
+            });
+            readDestination(groups, standings -> {
+                items.removeIf(item -> !standings.containsKey(item.key().group()));
+                for (Item item : items) {
+                    log(item.part())
+                            .ifPresent(log -> toStore.put(
+                                    item.key(), judge(item, standings, log).before()));
+                }
+                synced.store(toStore, this::notStored, () -> commit(items, standings, requestedAtMs, next));
             });
         }
 
-        private void nextGroup(Deque<Map.Entry<String, Map<At, There>>> rest, Runnable end) {
-            while (!rest.isEmpty()) {
-                Map.Entry<String, Map<At, There>> entry = rest.poll();
-                Map<At, There> relevant = new HashMap<>(entry.getValue());
-                relevant.keySet().retainAll(mirrored.keySet());
-                relevant.values().removeIf(there -> there.offset() < 0);
-                if (!relevant.isEmpty()) {
-                    groupCount++;
-                    look(entry.getKey(), relevant, () -> nextGroup(rest, end));
-                    return;
-                }
+        private void onError(String group, At at, Errors error) {
+            String offset = "the offset of group " + Printable.of(group) + " for " + at.topic() + "-" + at.partition();
+            if (error == Errors.UNSTABLE_OFFSET_COMMIT) {
+                problems.postponed(
+                        at.topic(), offset + " waits for an open transaction on the source (" + error.name() + ")");
+            } else {
+                problems.failed(at.topic(), offset + " cannot be read from the source: " + error.name());
             }
-            end.run();
         }
 
-        private void look(String group, Map<At, There> there, Runnable next) {
-            source.onLoop(
-                    mirror.groups().standing(group, there.keySet()),
-                    standing -> {
-                        if (standing.members() > 0) {
-                            active.add(group);
-                            next.run();
-                        } else {
-                            commitSome(group, decide(group, there, standing), there, next);
-                        }
+        private void readDestination(Map<String, Offsets> groups, Consumer<Map<String, Standing>> then) {
+            Map<String, Standing> standings = new HashMap<>();
+            List<String> relevant = groups.keySet().stream()
+                    .filter(group -> !groups.get(group).committed().isEmpty())
+                    .toList();
+            groupCount += relevant.size();
+            Windows.run(
+                    relevant,
+                    READS_IN_FLIGHT,
+                    (group, next) -> {
+                        Set<At> partitions = groups.get(group).committed().keySet();
+                        source.onLoop(
+                                mirror.groups().standing(group, partitions),
+                                standing -> {
+                                    standings.put(group, standing);
+                                    if (!standing.subscribed().isEmpty()) {
+                                        skipped.add(group);
+                                    }
+                                    next.run();
+                                },
+                                failure -> {
+                                    String text = "group " + Printable.of(group)
+                                            + " cannot be read on the destination: " + SourceCluster.text(failure);
+                                    partitions.forEach(at -> problems.failed(at.topic(), text));
+                                    next.run();
+                                });
                     },
-                    failure -> {
-                        onProblem("group " + group + " can't be looked at here: " + SourceCluster.text(failure));
-                        next.run();
-                    });
+                    () -> then.accept(standings));
         }
 
-        private Deque<Map.Entry<At, Change>> decide(String group, Map<At, There> there, Standing standing) {
-            Map<At, Change> wanted = new HashMap<>();
-            there.forEach((at, value) -> {
-                MirrorPart part = mirrored.get(at);
-                Optional<Position> position = mirror.local().position(part.id);
-                if (part.phase() != Phase.MIRRORING || position.isEmpty()) {
-                    return;
+        /** Empty if the partition takes no offsets at the moment. */
+        private Optional<Position> log(MirrorPart part) {
+            Optional<Position> log =
+                    part.phase() == Phase.MIRRORING ? mirror.local().position(part.id) : Optional.empty();
+            if (log.isEmpty()) {
+                notMirroring(part);
+            }
+            return log;
+        }
+
+        private Verdict judge(Item item, Map<String, Standing> standings, Position log) {
+            Standing standing = standings.get(item.key().group());
+            return GroupRules.judge(
+                    item.source().offset(),
+                    synced.get(item.key()),
+                    standing.offset(OffsetCommits.at(item.part())),
+                    standing.subscribed().contains(item.part().id.topic()),
+                    OffsetCommits.range(log));
+        }
+
+        /** Decides again, since the log may have changed while the source's offsets were being stored. */
+        private void commit(List<Item> items, Map<String, Standing> standings, long requestedAtMs, Runnable next) {
+            OffsetCommits commits = new OffsetCommits(mirror, source);
+            Map<Key, SyncedOffset> toStore = new HashMap<>();
+            List<Key> movedBack = new ArrayList<>();
+            for (Item item : items) {
+                Position log = log(item.part()).orElse(null);
+                if (log == null) {
+                    continue;
                 }
-                Position log = position.get();
-                Committed here = standing.offsets().get(at);
-                Verdict verdict = GroupRules.judge(
-                        value,
-                        mirror.synced().last(mirror.name(), key(group, part)),
-                        here == null ? OptionalLong.empty() : OptionalLong.of(here.offset()),
-                        new GroupRules.Log(log.startOffset(), log.highWatermark(), log.leaderEpoch()),
-                        offset -> epochAt(part, log, offset));
-                if (verdict.commit()) {
-                    Committed to = new Committed(verdict.offset(), verdict.leaderEpoch(), value.metadata());
-                    wanted.put(at, new Change(here == null ? -1 : here.offset(), to));
-                    tellBack(group, at, here, verdict);
-                } else {
-                    remember(group, part, value);
+                Verdict verdict = judge(item, standings, log);
+                Runnable settled = () -> {
+                    toStore.put(item.key(), verdict.after());
+                    if (verdict.offset()
+                            == OffsetCommits.range(log).clamp(item.source().offset())) {
+                        synced.confirm(item.key(), requestedAtMs);
+                    }
+                };
+                if (!verdict.commit()) {
+                    settled.run();
+                    continue;
                 }
+                if (verdict.back()) {
+                    movedBack.add(item.key());
+                }
+                String group = item.key().group();
+                Change change = new Change(
+                        standings.get(group).offset(OffsetCommits.at(item.part())),
+                        commits.value(item.part(), log, item.source(), verdict.offset()));
+                commits.add(group, item.part(), change, applied -> {
+                    if (applied) {
+                        offsetCount++;
+                        settled.run();
+                    } else {
+                        problems.postponed(
+                                item.part().id.topic(),
+                                "group " + Printable.of(group) + " changed on the destination during the sync");
+                    }
+                });
+            }
+            Runnable store = () -> synced.store(toStore, this::notStored, next);
+            commits.run(problems::failed, movedBack.isEmpty() ? store : () -> flush(store, next));
+        }
+
+        /** A backward commit stays PENDING until it is on disk. */
+        private void flush(Runnable then, Runnable otherwise) {
+            source.onLoop(mirror.groups().flush(), flushed -> then.run(), failure -> {
+                notStored(failure);
+                otherwise.run();
             });
-            return new ArrayDeque<>(wanted.entrySet());
         }
 
-        private void tellBack(String group, At at, Committed here, Verdict verdict) {
-            if (verdict.back()) {
-                LOG.atInfo()
-                        .addKeyValue("mirror", mirror.name())
-                        .addKeyValue("group", group)
-                        .addKeyValue("topic", at.topic())
-                        .addKeyValue("partition", at.partition())
-                        .addKeyValue("from", here.offset())
-                        .addKeyValue("to", verdict.offset())
-                        .log("A committed offset goes back, because it went back at the source");
-            }
+        private void notStored(Throwable failure) {
+            problems.failed("the synced offsets could not be stored: " + SourceCluster.text(failure));
         }
 
-        private void remember(String group, MirrorPart part, There there) {
-            SyncedOffsets.Key key = key(group, part);
-            OptionalLong known = mirror.synced().last(mirror.name(), key);
-            if (known.isEmpty() || known.getAsLong() != there.offset()) {
-                seen.put(key, there.offset());
-            }
-        }
-
-        private void commitSome(String group, Deque<Map.Entry<At, Change>> rest, Map<At, There> there, Runnable next) {
-            if (rest.isEmpty()) {
-                next.run();
-                return;
-            }
-            Map<At, Change> some = new HashMap<>();
-            while (!rest.isEmpty() && some.size() < OFFSETS_PER_COMMIT) {
-                Map.Entry<At, Change> entry = rest.poll();
-                some.put(entry.getKey(), entry.getValue());
-            }
-            source.onLoop(
-                    mirror.groups().commit(group, some),
-                    stored -> {
-                        offsetCount += some.size();
-                        mirror.meters().groupOffsets(some.size());
-                        some.keySet().forEach(at -> remember(group, mirrored.get(at), there.get(at)));
-                        commitSome(group, rest, there, next);
-                    },
-                    failure -> {
-                        if (failure instanceof Refused refused
-                                && refused.errorCode() == Errors.NON_EMPTY_GROUP.code()) {
-                            active.add(group); // somebody joined since we looked
-                        } else {
-                            onProblem("offsets of group " + group + " could not be committed here: "
-                                    + SourceCluster.text(failure));
-                        }
-                        next.run();
-                    });
+        private Key key(String group, At at) {
+            return new Key(group, topics.get(at.topic()), at.partition());
         }
 
         @Override
-        public void onEnd() {
-            mirror.meters().groups(groupCount, active.size());
-            List<String> notes = new ArrayList<>();
-            notes.add(groupCount + " groups of the source have offsets for these topics, " + offsetCount
-                    + " offsets were committed in the last round");
-            if (!active.isEmpty()) {
-                notes.add(active.size() + " groups have members here and are left alone: "
-                        + String.join(", ", active.stream().limit(NAMED_MAX).toList())
-                        + (active.size() > NAMED_MAX ? " and " + (active.size() - NAMED_MAX) + " more" : ""));
+        public void onEnd(Set<String> listedShareGroups, boolean complete) {
+            // An incomplete round does not disprove what an earlier round found.
+            shareGroups.removeIf(group -> complete || !selected.matches(group));
+            shareGroups.addAll(listedShareGroups);
+            if (!complete) {
+                source.faults().deniedGroups().stream()
+                        .filter(selected::matches)
+                        .forEach(denied::add);
             }
-            String error = problems.isEmpty() ? null : String.join("; ", problems);
-            if (problemCount > problems.size()) {
-                error += "; and " + (problemCount - problems.size()) + " more";
-            }
-            done.with(Outcome.of(error, notes));
+            source.faults().deniedGroups(denied);
+            topics.keySet().forEach(topic -> succeeded.put(topic, !problems.hasFailed(topic)));
+            lastProblems = problems;
+            mirror.meters().groups(groupCount, skipped.size());
+            done.with(Outcome.of(
+                    problems.error(),
+                    List.of(groupCount + " groups of the source have offsets for these topics, " + offsetCount
+                            + " offsets were committed in the last round")));
         }
-    }
-
-    private static SyncedOffsets.Key key(String group, MirrorPart part) {
-        return new SyncedOffsets.Key(group, part.id.topicId(), part.id.partition());
-    }
-
-    /** Walks the local epoch history back from its end: what is committed is mostly near it. */
-    private int epochAt(MirrorPart part, Position log, long offset) {
-        if (offset < log.startOffset() || offset >= log.endOffset()) {
-            return -1;
-        }
-        int epoch = log.lastBatchEpoch();
-        for (int i = 0; epoch > 0; i++) {
-            Optional<EpochEnd> before = mirror.local().endOfEpoch(part.id, epoch - 1);
-            if (before.isEmpty() || before.get().endOffset() <= offset) {
-                return epoch;
-            }
-            if (i == EPOCH_STEPS_MAX) {
-                return -1;
-            }
-            epoch = before.get().epoch();
-        }
-        return epoch;
     }
 }

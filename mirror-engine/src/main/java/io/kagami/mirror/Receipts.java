@@ -1,5 +1,6 @@
 package io.kagami.mirror;
 
+import io.kagami.mirror.GroupComparison.Row;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Receipt;
@@ -8,7 +9,6 @@ import io.kagami.mirror.core.Receipt.PartitionReceipt;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.StopFigures;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPartitions.StopMarks;
 import io.kagami.protocol.Causes;
@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -49,8 +48,7 @@ final class Receipts {
     private record Key(Uuid topicId, long stopId) {}
 
     /** What is read of one partition. */
-    private record Gathered(
-            MirrorPart part, LastPosition position, StopMarks marks, Map<String, Committed> groups, String trouble) {}
+    private record Gathered(MirrorPart part, LastPosition position, StopMarks marks, String trouble) {}
 
     /**
      * @param written a receipt of this topic is there now
@@ -111,21 +109,23 @@ final class Receipts {
     void stopped(LocalTopic topic, List<MirrorPart> parts) {
         Key key = new Key(topic.topicId(), topic.desiredIndex());
         if (of(topic) == null && inWork.add(key)) {
-            ends.find(topic, parts, () -> attempt(topic, parts, key, 1));
+            ends.find(topic, parts, () -> syncs.groupOffsets(topic, groups -> attempt(topic, parts, groups, key, 1)));
         }
     }
 
-    private void attempt(LocalTopic topic, List<MirrorPart> parts, Key key, int attempt) {
+    private void attempt(LocalTopic topic, List<MirrorPart> parts, List<Row> groups, Key key, int attempt) {
         if (closed) {
             return;
         }
         source.onLoop(
                 gathered(parts, key.stopId())
-                        .thenComposeAsync(all -> mirror.ledger().add(receipt(topic, all)), mirror.turns()::post),
+                        .thenComposeAsync(
+                                all -> mirror.ledger().add(receipt(topic, all, groups)), mirror.turns()::post),
                 receipt -> {
                     Failpoint.reached("stop:after-receipt");
                     inWork.remove(key);
                     latest.put(topic.name(), receipt);
+                    syncs.receiptWritten(topic.name());
                     written.accept(topic.name());
                 },
                 failure -> {
@@ -139,7 +139,7 @@ final class Receipts {
                             PAUSE_FIRST_MS,
                             PAUSE_MAX_MS,
                             mirror.turns().jitter());
-                    mirror.turns().after(pause, () -> attempt(topic, parts, key, attempt + 1));
+                    mirror.turns().after(pause, () -> attempt(topic, parts, groups, key, attempt + 1));
                 });
     }
 
@@ -154,42 +154,29 @@ final class Receipts {
 
     private CompletionStage<Gathered> gather(MirrorPart part, long stopId) {
         Optional<LastPosition> position = Stopping.stored(mirror, source, part.id, stopId);
-        CompletionStage<Gathered> marks = position.isEmpty()
-                ? CompletableFuture.completedFuture(new Gathered(part, null, null, Map.of(), null))
+        return position.isEmpty()
+                ? CompletableFuture.completedFuture(new Gathered(part, null, null, null))
                 : mirror.local()
                         .stopMarks(part.id, position.get().endOffset())
                         .handle((found, failure) -> new Gathered(
                                 part,
                                 position.get(),
                                 found,
-                                Map.of(),
                                 failure == null ? null : "its log cannot be read: " + text(failure)));
-        return marks.thenCombine(
-                mirror.groups()
-                        .committed(part.id.topic(), part.id.partition())
-                        .handle((groups, failure) -> new Gathered(
-                                part,
-                                null,
-                                null,
-                                failure == null ? groups : Map.of(),
-                                failure == null ? null : "committed offsets are not known: " + text(failure))),
-                (log, groups) -> new Gathered(
-                        part,
-                        log.position(),
-                        log.marks(),
-                        groups.groups(),
-                        log.trouble() != null ? log.trouble() : groups.trouble()));
     }
 
     private static String text(Throwable failure) {
         return SourceCluster.text(Causes.of(failure));
     }
 
-    private Receipt receipt(LocalTopic topic, List<Gathered> all) {
+    private Receipt receipt(LocalTopic topic, List<Gathered> all, List<Row> offsets) {
         List<PartitionReceipt> partitions = new ArrayList<>();
-        List<GroupReceipt> groups = new ArrayList<>();
+        List<GroupReceipt> groups = offsets.stream()
+                .map(row -> new GroupReceipt(
+                        row.group(), row.at().partition(), row.offset(), row.ageMs(), row.difference()))
+                .sorted(Comparator.comparingInt(GroupReceipt::partition).thenComparing(GroupReceipt::group))
+                .toList();
         long stoppedAtMs = -1;
-        long age = syncs.groupsAgeMs();
         for (Gathered each : all) {
             LastPosition position = each.position();
             String trouble = each.trouble();
@@ -213,8 +200,6 @@ final class Receipts {
                             marks.aborted(),
                             source.pinned() != null,
                             trouble));
-            new TreeMap<>(each.groups())
-                    .forEach((group, at) -> groups.add(new GroupReceipt(group, number, at.offset(), age)));
         }
         partitions.sort(Comparator.comparingInt(PartitionReceipt::partition));
         return new Receipt(

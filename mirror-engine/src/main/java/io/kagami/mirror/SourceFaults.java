@@ -2,6 +2,7 @@ package io.kagami.mirror;
 
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
@@ -23,6 +24,7 @@ final class SourceFaults {
 
     private final Map<AclOperation, Set<String>> denied = new EnumMap<>(AclOperation.class);
     private final Map<Integer, BrokerFault> brokers = new TreeMap<>();
+    private Set<String> deniedGroups = Set.of();
 
     /** Records the result of a request that needs the operation on the topic. */
     void onResponse(AclOperation operation, String topic, short errorCode) {
@@ -35,6 +37,20 @@ final class SourceFaults {
 
     boolean isDenied(AclOperation operation, String topic) {
         return denied.containsKey(operation) && denied.get(operation).contains(topic);
+    }
+
+    /** Replaces the groups for which OffsetFetch fails with GROUP_AUTHORIZATION_FAILED. */
+    void deniedGroups(Set<String> groups) {
+        deniedGroups = groups;
+    }
+
+    Set<String> deniedGroups() {
+        return deniedGroups;
+    }
+
+    static String groupAclNote(Collection<String> groups) {
+        return "missing ACL: allow the mirror's principal DESCRIBE on group "
+                + StopCommands.some(groups.stream().map(Printable::of).toList());
     }
 
     void connectFailed(int broker, String reason, long nowMs) {
@@ -71,6 +87,9 @@ final class SourceFaults {
                                 topics.stream().sorted().map(Printable::of).toList()));
             }
         });
+        if (!deniedGroups.isEmpty()) {
+            notes.add(groupAclNote(deniedGroups));
+        }
         return notes;
     }
 }

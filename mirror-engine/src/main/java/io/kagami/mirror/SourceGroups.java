@@ -3,236 +3,334 @@ package io.kagami.mirror;
 import io.kagami.mirror.core.GroupRules.There;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Node;
-import io.kagami.protocol.client.Reply;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Deque;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Reads what the groups of the source have committed: every broker lists the groups that it coordinates and is asked for their offsets,
- * one small connection per broker and round. A group that has moved meanwhile is asked for at its new coordinator. Consumer groups of
- * both protocols answer alike. Loop only.
+ * One read of the source's committed offsets, over one connection per broker. Each broker lists the groups that it coordinates and returns their
+ * offsets. Expected groups that are still missing are then requested by name from every broker, which tells a group that has moved from one that is
+ * deleted or hidden by a missing ACL. Used on the mirror's loop only.
  */
 final class SourceGroups {
     private static final short OFFSET_FETCH = 9;
+    private static final int REQUIRE_STABLE_FROM = 7;
     /** From this version on one request asks for many groups. */
     private static final int MANY_GROUPS_FROM = 8;
     /** Later versions name topics by id, which not every source has. */
     private static final int OFFSET_FETCH_MAX = 9;
 
     private static final int GROUPS_PER_REQUEST = 50;
+    private static final int GROUPS_IN_FLIGHT = 500;
+    private static final int REQUESTS_IN_FLIGHT = 100;
+    /** Bounds on groups times partitions where requests name their partitions. */
+    private static final int NAMED_ROWS_MAX = 1_000_000;
+
+    private static final int NAMED_ROWS_PER_REQUEST = 10_000;
     private static final String SHARE_GROUP = "share";
 
-    private final SourceCluster source;
+    /**
+     * @param known groups that had offsets on the source
+     * @param literal groups that the configuration names; they may not exist
+     * @param partitions offsets of other partitions are ignored
+     * @param stable whether to set RequireStable, and to list twice so that a group is not missed while its coordinator moves
+     */
+    record Query(TopicSelector selected, Set<String> known, List<String> literal, Set<At> partitions, boolean stable) {}
 
-    SourceGroups(SourceCluster source) {
-        this.source = source;
+    /** One group's offsets. Both maps are empty if the group does not exist. */
+    record Offsets(Map<At, There> committed, Map<At, Errors> errors) {
+        boolean has(At at) {
+            return committed.containsKey(at) || errors.containsKey(at);
+        }
     }
 
-    /** Who makes use of what is read; all in turns. */
     interface Reader {
-        /** Some groups at a time; {@code next} reads on. */
-        void onGroups(Map<String, Map<At, There>> committed, Runnable next);
+        /** Some groups at a time; {@code next} continues the read. */
+        void onGroups(Map<String, Offsets> groups, long requestedAtMs, Runnable next);
+
+        void onDenied(String group);
 
         void onProblem(String text);
 
-        void onEnd();
+        /** @param complete whether {@link #onProblem} was never called */
+        void onEnd(Set<String> shareGroups, boolean complete);
     }
 
-    void read(TopicSelector wanted, Reader reader) {
-        Collection<Node> nodes = source.nodes();
-        if (nodes.isEmpty()) {
-            reader.onProblem("no broker of the source is known yet");
-            reader.onEnd();
+    private final SourceCluster source;
+    private final Turns turns;
+    private final Query query;
+    private final Reader reader;
+    private final Map<Integer, Connection> connections = new TreeMap<>();
+    private final Map<Integer, Set<String>> listed = new HashMap<>();
+    private final Set<String> expected = new HashSet<>();
+    /** Groups for which offsets or a final error have arrived. */
+    private final Set<String> resolved = new HashSet<>();
+
+    private final Set<String> shareGroups = new HashSet<>();
+    private boolean complete = true;
+
+    SourceGroups(SourceCluster source, Turns turns, Query query, Reader reader) {
+        this.source = source;
+        this.turns = turns;
+        this.query = query;
+        this.reader = reader;
+    }
+
+    void read() {
+        expected.addAll(query.known());
+        List<Node> nodes = query.selected().isEmpty()
+                ? List.of()
+                : source.nodes().stream()
+                        .sorted(Comparator.comparingInt(Node::id))
+                        .toList();
+        if (nodes.isEmpty() && !query.selected().isEmpty()) {
+            problem("no broker of the source is known yet");
+        }
+        Runnable rest = query.stable() ? () -> readListed(this::readMissing) : this::readMissing;
+        Windows.run(nodes, REQUESTS_IN_FLIGHT, this::connect, () -> readListed(rest));
+    }
+
+    private void problem(String text) {
+        complete = false;
+        reader.onProblem(text);
+    }
+
+    private void connect(Node node, Runnable next) {
+        source.connect(
+                node.id(),
+                connection -> {
+                    connections.put(node.id(), connection);
+                    next.run();
+                },
+                failure -> {
+                    notListed(node.id(), SourceCluster.text(failure));
+                    next.run();
+                });
+    }
+
+    private void notListed(int node, String reason) {
+        problem("broker " + node + " of the source does not list its groups: " + reason);
+    }
+
+    private void readListed(Runnable done) {
+        List<Integer> nodes = List.copyOf(connections.keySet());
+        Windows.run(
+                nodes,
+                REQUESTS_IN_FLIGHT,
+                this::list,
+                () -> Windows.run(
+                        nodes, 1, (node, next) -> fetch(connections.get(node), listed.get(node), next), done));
+    }
+
+    private void list(int node, Runnable next) {
+        listed.put(node, new TreeSet<>());
+        source.onLoop(
+                connections.get(node).send(new ListGroupsRequestData()),
+                reply -> {
+                    try (reply) {
+                        onListed(node, (ListGroupsResponseData) reply.body());
+                    }
+                    next.run();
+                },
+                failure -> {
+                    notListed(node, SourceCluster.text(failure));
+                    next.run();
+                });
+    }
+
+    private void onListed(int node, ListGroupsResponseData body) {
+        if (body.errorCode() != 0) {
+            notListed(node, Errors.forCode(body.errorCode()).name());
+        }
+        for (ListedGroup group : body.groups()) {
+            if (!query.selected().matches(group.groupId())) {
+                continue;
+            }
+            if (SHARE_GROUP.equalsIgnoreCase(group.groupType()) || SHARE_GROUP.equals(group.protocolType())) {
+                shareGroups.add(group.groupId());
+            } else {
+                listed.get(node).add(group.groupId());
+                expected.add(group.groupId());
+            }
+        }
+    }
+
+    private void readMissing() {
+        Set<String> missing = new TreeSet<>(query.literal());
+        missing.addAll(unresolved(expected));
+        Windows.run(
+                List.copyOf(connections.values()), 1, (connection, next) -> fetch(connection, missing, next), () -> {
+                    connections.values().forEach(Connection::close);
+                    List<String> left = unresolved(expected);
+                    if (!left.isEmpty()) {
+                        problem("no coordinator on the source returned the offsets of group "
+                                + GroupComparison.named(left, Printable::of));
+                    }
+                    reader.onEnd(shareGroups, complete);
+                });
+    }
+
+    private List<String> unresolved(Collection<String> groups) {
+        return groups.stream()
+                .filter(group -> !resolved.contains(group))
+                .sorted()
+                .toList();
+    }
+
+    private void fetch(Connection connection, Collection<String> groups, Runnable done) {
+        int version = Math.min(connection.version(OFFSET_FETCH).orElse(0), OFFSET_FETCH_MAX);
+        int perRequest = groupsPerRequest(version);
+        Windows.run(
+                Windows.split(unresolved(groups), GROUPS_IN_FLIGHT),
+                1,
+                (window, next) -> {
+                    Map<String, Offsets> found = new HashMap<>();
+                    long requestedAtMs = turns.elapsedMs();
+                    Windows.run(
+                            Windows.split(window, perRequest),
+                            REQUESTS_IN_FLIGHT,
+                            (some, received) -> send(connection, some, version, found, received),
+                            () -> reader.onGroups(found, requestedAtMs, next));
+                },
+                done);
+    }
+
+    private int groupsPerRequest(int version) {
+        if (version < MANY_GROUPS_FROM) {
+            return 1;
+        }
+        return namesPartitions(version)
+                ? Math.max(
+                        1,
+                        Math.min(
+                                GROUPS_PER_REQUEST,
+                                NAMED_ROWS_PER_REQUEST / query.partitions().size()))
+                : GROUPS_PER_REQUEST;
+    }
+
+    private boolean requiresStable(int version) {
+        return query.stable() && version >= REQUIRE_STABLE_FROM;
+    }
+
+    /** Kafka reports a group's first commit for a partition as pending only if the request names the partition. */
+    private boolean namesPartitions(int version) {
+        return requiresStable(version)
+                && (long) expected.size() * query.partitions().size() <= NAMED_ROWS_MAX;
+    }
+
+    private void send(
+            Connection connection, List<String> groups, int version, Map<String, Offsets> found, Runnable next) {
+        source.onLoop(
+                connection.send(request(groups, version), OFFSET_FETCH_MAX),
+                reply -> {
+                    try (reply) {
+                        onOffsets((OffsetFetchResponseData) reply.body(), groups, version, found);
+                    }
+                    next.run();
+                },
+                failure -> {
+                    problem("broker " + connection.node().id() + " of the source does not return group offsets: "
+                            + SourceCluster.text(failure));
+                    next.run();
+                });
+    }
+
+    private OffsetFetchRequestData request(List<String> groups, int version) {
+        OffsetFetchRequestData request = new OffsetFetchRequestData().setRequireStable(requiresStable(version));
+        if (version < MANY_GROUPS_FROM) {
+            return request.setGroupId(groups.get(0))
+                    .setTopics(topics(version, (name, partitions) -> new OffsetFetchRequestTopic()
+                            .setName(name)
+                            .setPartitionIndexes(partitions)));
+        }
+        List<OffsetFetchRequestTopics> topics = topics(version, (name, partitions) -> new OffsetFetchRequestTopics()
+                .setName(name)
+                .setPartitionIndexes(partitions));
+        groups.forEach(group -> request.groups()
+                .add(new OffsetFetchRequestGroup().setGroupId(group).setTopics(topics)));
+        return request;
+    }
+
+    /** Null requests all topics. */
+    private <T> List<T> topics(int version, BiFunction<String, List<Integer>, T> topic) {
+        if (!namesPartitions(version)) {
+            return null;
+        }
+        List<T> topics = new ArrayList<>();
+        query.partitions().stream()
+                .collect(Collectors.groupingBy(At::topic, Collectors.mapping(At::partition, Collectors.toList())))
+                .forEach((name, partitions) -> topics.add(topic.apply(name, partitions)));
+        return topics;
+    }
+
+    private void onOffsets(
+            OffsetFetchResponseData body, List<String> requested, int version, Map<String, Offsets> found) {
+        if (version < MANY_GROUPS_FROM && resolve(requested.get(0), body.errorCode(), found)) {
+            body.topics().forEach(topic -> topic.partitions()
+                    .forEach(row -> add(
+                            found.get(requested.get(0)),
+                            new At(topic.name(), row.partitionIndex()),
+                            row.errorCode(),
+                            new There(row.committedOffset(), row.committedLeaderEpoch(), row.metadata()))));
+        }
+        body.groups().forEach(group -> {
+            if (requested.contains(group.groupId()) && resolve(group.groupId(), group.errorCode(), found)) {
+                group.topics().forEach(topic -> topic.partitions()
+                        .forEach(row -> add(
+                                found.get(group.groupId()),
+                                new At(topic.name(), row.partitionIndex()),
+                                row.errorCode(),
+                                new There(row.committedOffset(), row.committedLeaderEpoch(), row.metadata()))));
+            }
+        });
+    }
+
+    /** Returns whether the group's rows are valid. */
+    private boolean resolve(String group, short errorCode, Map<String, Offsets> found) {
+        Errors error = Errors.forCode(errorCode);
+        if (error == Errors.NOT_COORDINATOR) {
+            return false;
+        }
+        resolved.add(group);
+        switch (error) {
+            case NONE, GROUP_ID_NOT_FOUND -> found.put(group, new Offsets(new HashMap<>(), new HashMap<>()));
+            case GROUP_AUTHORIZATION_FAILED -> reader.onDenied(group);
+            default ->
+                problem("the offsets of group " + Printable.of(group) + " cannot be read from the source: "
+                        + error.name());
+        }
+        return error == Errors.NONE;
+    }
+
+    private void add(Offsets offsets, At at, short errorCode, There value) {
+        if (!query.partitions().contains(at)) {
             return;
         }
-        new Walk(wanted, reader, new ArrayDeque<>(nodes)).nextBroker();
-    }
-
-    /** One walk over the brokers. */
-    private final class Walk {
-        private final TopicSelector wanted;
-        private final Reader reader;
-        private final Deque<Node> brokers;
-        private final Set<String> seen = new HashSet<>();
-        private final Deque<String> moved = new ArrayDeque<>();
-
-        Walk(TopicSelector wanted, Reader reader, Deque<Node> brokers) {
-            this.wanted = wanted;
-            this.reader = reader;
-            this.brokers = brokers;
-        }
-
-        void nextBroker() {
-            Node node = brokers.poll();
-            if (node == null) {
-                nextMoved();
-                return;
-            }
-            connect(node.id(), connection -> list(connection, node.id()), this::nextBroker);
-        }
-
-        private void connect(int node, Consumer<Connection> then, Runnable orElse) {
-            source.connect(node, then, failure -> {
-                reader.onProblem("broker " + node + " of the source can't be asked for its groups: "
-                        + SourceCluster.text(failure));
-                orElse.run();
-            });
-        }
-
-        private void list(Connection connection, int node) {
-            source.onLoop(
-                    connection.send(new ListGroupsRequestData()),
-                    reply -> {
-                        Deque<String> groups = listed(reply, node);
-                        fetch(connection, groups, true, () -> {
-                            connection.close();
-                            nextBroker();
-                        });
-                    },
-                    failure -> {
-                        reader.onProblem("broker " + node + " of the source does not list its groups: "
-                                + SourceCluster.text(failure));
-                        connection.close();
-                        nextBroker();
-                    });
-        }
-
-        private Deque<String> listed(Reply reply, int node) {
-            TreeSet<String> names = new TreeSet<>();
-            try (reply) {
-                ListGroupsResponseData body = (ListGroupsResponseData) reply.body();
-                Errors error = Errors.forCode(body.errorCode());
-                if (error != Errors.NONE) {
-                    reader.onProblem("broker " + node + " of the source does not list its groups: " + error.name());
-                }
-                for (ListedGroup group : body.groups()) {
-                    boolean shares = SHARE_GROUP.equalsIgnoreCase(group.groupType());
-                    if (!shares && wanted.matches(group.groupId()) && seen.add(group.groupId())) {
-                        names.add(group.groupId());
-                    }
-                }
-            }
-            return new ArrayDeque<>(names);
-        }
-
-        /** @param first a group that is not here any more is looked for once */
-        private void fetch(Connection connection, Deque<String> groups, boolean first, Runnable end) {
-            if (groups.isEmpty()) {
-                end.run();
-                return;
-            }
-            int version = Math.min(connection.version(OFFSET_FETCH).orElse(0), OFFSET_FETCH_MAX);
-            List<String> some = new ArrayList<>();
-            while (!groups.isEmpty() && some.size() < (version >= MANY_GROUPS_FROM ? GROUPS_PER_REQUEST : 1)) {
-                some.add(groups.poll());
-            }
-            source.onLoop(
-                    connection.send(request(some, version), OFFSET_FETCH_MAX),
-                    reply -> reader.onGroups(
-                            committed(reply, some.get(0), version, first), () -> fetch(connection, groups, first, end)),
-                    failure -> {
-                        reader.onProblem("offsets of group " + some.get(0)
-                                + (some.size() > 1 ? " and " + (some.size() - 1) + " more" : "")
-                                + " can't be read at the source: " + SourceCluster.text(failure));
-                        if (connection.open()) {
-                            fetch(connection, groups, first, end);
-                        } else {
-                            end.run();
-                        }
-                    });
-        }
-
-        private OffsetFetchRequestData request(List<String> groups, int version) {
-            OffsetFetchRequestData request = new OffsetFetchRequestData();
-            if (version < MANY_GROUPS_FROM) {
-                return request.setGroupId(groups.get(0)).setTopics(null);
-            }
-            groups.forEach(group -> request.groups()
-                    .add(new OffsetFetchRequestGroup().setGroupId(group).setTopics(null)));
-            return request;
-        }
-
-        private Map<String, Map<At, There>> committed(Reply reply, String only, int version, boolean first) {
-            Map<String, Map<At, There>> found = new HashMap<>();
-            try (reply) {
-                OffsetFetchResponseData body = (OffsetFetchResponseData) reply.body();
-                if (version < MANY_GROUPS_FROM) {
-                    if (usable(only, body.errorCode(), first)) {
-                        Map<At, There> offsets = found.computeIfAbsent(only, g -> new HashMap<>());
-                        body.topics().forEach(topic -> topic.partitions().forEach(row -> {
-                            if (row.errorCode() == 0) {
-                                offsets.put(
-                                        new At(topic.name(), row.partitionIndex()),
-                                        new There(row.committedOffset(), row.committedLeaderEpoch(), row.metadata()));
-                            }
-                        }));
-                    }
-                    return found;
-                }
-                body.groups().forEach(group -> {
-                    if (usable(group.groupId(), group.errorCode(), first)) {
-                        Map<At, There> offsets = found.computeIfAbsent(group.groupId(), g -> new HashMap<>());
-                        group.topics().forEach(topic -> topic.partitions().forEach(row -> {
-                            if (row.errorCode() == 0) {
-                                offsets.put(
-                                        new At(topic.name(), row.partitionIndex()),
-                                        new There(row.committedOffset(), row.committedLeaderEpoch(), row.metadata()));
-                            }
-                        }));
-                    }
-                });
-            }
-            return found;
-        }
-
-        private boolean usable(String group, short code, boolean first) {
-            Errors error = Errors.forCode(code);
-            if (error == Errors.NOT_COORDINATOR && first) {
-                moved.add(group);
-            } else if (error != Errors.NONE && error != Errors.GROUP_ID_NOT_FOUND) {
-                reader.onProblem("offsets of group " + group + " can't be read at the source: " + error.name());
-            }
-            return error == Errors.NONE;
-        }
-
-        private void nextMoved() {
-            String group = moved.poll();
-            if (group == null) {
-                reader.onEnd();
-                return;
-            }
-            source.coordinator(
-                    group,
-                    node -> connect(
-                            node.id(),
-                            connection -> fetch(connection, new ArrayDeque<>(List.of(group)), false, () -> {
-                                connection.close();
-                                nextMoved();
-                            }),
-                            this::nextMoved),
-                    failure -> {
-                        reader.onProblem("the coordinator of group " + group + " was not found at the source: "
-                                + SourceCluster.text(failure));
-                        nextMoved();
-                    });
+        if (errorCode != 0) {
+            offsets.errors().put(at, Errors.forCode(errorCode));
+        } else if (value.offset() >= 0) {
+            offsets.committed().put(at, value);
         }
     }
 }

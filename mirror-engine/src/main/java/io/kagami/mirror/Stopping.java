@@ -26,6 +26,7 @@ final class Stopping {
 
     private final MirrorContext mirror;
     private final SourceCluster source;
+    private final OffsetClamp offsets;
     private final Consumer<MirrorPart> done;
     private final List<Passing> passing = new ArrayList<>();
     private boolean passingNow;
@@ -35,9 +36,10 @@ final class Stopping {
     private record Passing(long producerId, Runnable then, Consumer<Throwable> failed) {}
 
     /** @param done the partition may become writable */
-    Stopping(MirrorContext mirror, SourceCluster source, Consumer<MirrorPart> done) {
+    Stopping(MirrorContext mirror, SourceCluster source, OffsetClamp offsets, Consumer<MirrorPart> done) {
         this.mirror = mirror;
         this.source = source;
+        this.offsets = offsets;
         this.done = done;
     }
 
@@ -80,10 +82,13 @@ final class Stopping {
                         mirror.local().resetProducers(part.id, now.epoch()),
                         reset -> now.reset(at(reset.position()), reset.maxProducerId()));
             case PRODUCER_IDS -> pass(part, work, now);
-            case DONE -> {
-                part.note = null;
-                done.accept(part);
-            }
+            case DONE ->
+                offsets.clamp(part, now.position().endOffset(), () -> {
+                    if (part.work == work && !closed) {
+                        part.note = null;
+                        done.accept(part);
+                    }
+                });
         }
     }
 

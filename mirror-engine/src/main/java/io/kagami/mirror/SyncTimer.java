@@ -27,6 +27,9 @@ final class SyncTimer {
     private long dueMs = Long.MAX_VALUE;
     private long startedMs = -1;
     private boolean running;
+    /** {@link #soon} was called during the running round, which may have missed the change. */
+    private boolean again;
+
     private boolean closed;
     private long successMs = -1;
     private Outcome last = new Outcome("PENDING", null, List.of());
@@ -64,6 +67,7 @@ final class SyncTimer {
 
     /** Something is there now that a round would do something for. */
     void soon() {
+        again = running;
         long early = Math.max(
                 HURRY_MS,
                 startedMs < 0 ? 0 : startedMs + HURRY_EVERY_MS - mirror.turns().elapsedMs());
@@ -99,6 +103,7 @@ final class SyncTimer {
             return;
         }
         running = true;
+        again = false;
         startedMs = mirror.turns().elapsedMs();
         List<Runnable> answering = List.copyOf(waiting);
         waiting.clear();
@@ -139,12 +144,10 @@ final class SyncTimer {
         } else {
             long every = intervalMs.getAsLong();
             schedule(outcome.error() == null ? every : Math.min(every, AGAIN_MS));
+            if (again) {
+                soon();
+            }
         }
-    }
-
-    /** What the last round could not do, or null. */
-    String error() {
-        return last.error();
     }
 
     MirrorSync report() {

@@ -1,24 +1,88 @@
 package io.kagami.mirror;
 
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.GroupDifference;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** What a mirror takes over beside the data: committed offsets and topic configs, each in its own time. Loop only. */
 final class Syncs {
+    /** Describe and dry runs wait this long for the destination's group coordinator, then use the last comparison. */
+    private static final long COMPARE_MS = 1000;
+
+    private final MirrorContext mirror;
+    private final SyncedGroups synced;
+    private final GroupSync groupSync;
+    private final GroupComparison comparison;
+    private final OffsetClamp clamp;
     private final SyncTimer groups;
     private final SyncTimer configs;
     private final ConfigSync configSync;
+    private final Map<Long, Runnable> comparing = new HashMap<>();
+    private long comparisons;
+    private int drainsWaiting;
 
     Syncs(MirrorContext mirror, SourceCluster source, Supplier<Collection<MirrorPart>> parts) {
         this.configSync = new ConfigSync(mirror, source);
         this.configs = new SyncTimer(
                 mirror, MirrorMeters.CONFIGS, () -> mirror.options().refreshIntervalMs(), configSync::round);
-        GroupSync groupSync = new GroupSync(mirror, source, parts);
-        this.groups = new SyncTimer(mirror, MirrorMeters.GROUPS, () -> groupsEveryMs(mirror), groupSync::round);
+        this.mirror = mirror;
+        this.synced = new SyncedGroups(mirror, source);
+        this.groupSync = new GroupSync(mirror, source, synced, parts);
+        this.comparison = new GroupComparison(mirror, source, synced);
+        this.clamp = new OffsetClamp(mirror, source, synced);
+        this.groups = new SyncTimer(mirror, MirrorMeters.GROUPS, () -> groupsEveryMs(mirror), this::groupRound);
+    }
+
+    private void groupRound(SyncTimer.Done done) {
+        groupSync.round(drainsWaiting > 0, outcome -> compareGroups(() -> done.with(outcome)));
+    }
+
+    private List<LocalTopic> activeTopics() {
+        return mirror.cluster().topicsOf(mirror.name()).stream()
+                .filter(topic -> topic.desired() != Desired.STOPPED)
+                .toList();
+    }
+
+    /** Makes {@link #report} and {@link #differences} reflect commits on the destination since the last round. */
+    void compareGroups(Runnable then) {
+        long id = ++comparisons;
+        comparing.put(id, then);
+        Turns.Cancel timer = mirror.turns().after(COMPARE_MS, () -> compared(id));
+        comparison.compare(activeTopics(), rows -> {
+            timer.cancel();
+            compared(id);
+        });
+    }
+
+    private void compared(long id) {
+        Runnable then = comparing.remove(id);
+        if (then != null) {
+            then.run();
+        }
+    }
+
+    /** Reads the topic's group offsets for its receipt, and updates its {@link #differences}. */
+    void groupOffsets(LocalTopic topic, Consumer<List<GroupComparison.Row>> done) {
+        comparison.compare(List.of(topic), done);
+    }
+
+    /** Drops what was kept about the topic's groups for its receipt. */
+    void receiptWritten(String topic) {
+        comparison.forget(topic);
+        clamp.forget(topic);
+        groupSync.forget(topic);
+    }
+
+    OffsetClamp clamp() {
+        return clamp;
     }
 
     private static long groupsEveryMs(MirrorContext mirror) {
@@ -34,6 +98,7 @@ final class Syncs {
 
     void begin() {
         configs.begin();
+        synced.load();
         groups.begin();
     }
 
@@ -49,29 +114,32 @@ final class Syncs {
         configs.now(() -> {});
     }
 
-    /** One whole round of each; {@code done} gets what they could not do for these topics. */
+    /** One whole round of each, with stable group offsets; {@code done} gets what they could not do for these topics. */
     void now(Collection<String> topics, Consumer<List<String>> done) {
-        configs.now(() -> groups.now(() -> done.accept(problems(topics))));
+        configs.now(() -> {
+            drainsWaiting++;
+            groups.now(() -> {
+                drainsWaiting--;
+                done.accept(problems(topics));
+            });
+        });
     }
 
     /** What the last rounds could not do for these topics. */
     List<String> problems(Collection<String> topics) {
         List<String> problems = new ArrayList<>();
         configSync.problems(topics).forEach(text -> problems.add("configs: " + text));
-        if (groups.error() != null) {
-            problems.add("groups: " + groups.error());
-        }
+        groupSync.problems(topics).forEach(text -> problems.add("groups: " + text));
         return problems;
     }
 
     /** What applications would find different on the destination for this topic. It stays valid after the topic has stopped, for the receipt. */
     List<String> differences(String topic) {
-        return configSync.differences(topic);
-    }
-
-    /** Since the last sync of groups that could do all, in ms; -1 when there was none. */
-    long groupsAgeMs() {
-        return groups.report().lastSuccessAgoMs();
+        List<String> differences = new ArrayList<>(configSync.differences(topic));
+        differences.addAll(comparison.differences(List.of(topic), kind -> true));
+        differences.addAll(groupSync.differences(topic));
+        differences.addAll(clamp.differences(topic));
+        return differences;
     }
 
     /** Settings of the source that wait for an operator. */
@@ -82,11 +150,26 @@ final class Syncs {
     }
 
     List<MirrorSync> report() {
-        return List.of(groups.report(), configs.report());
+        return List.of(groupsReport(), configs.report());
+    }
+
+    private MirrorSync groupsReport() {
+        MirrorSync round = groups.report();
+        List<String> notes = new ArrayList<>(round.notes());
+        List<String> topics = activeTopics().stream().map(LocalTopic::name).toList();
+        if (!topics.isEmpty()) {
+            // While a topic is mirrored, a clamped offset is ordinary lag.
+            comparison
+                    .differences(topics, kind -> kind != GroupDifference.CLAMPED)
+                    .forEach(text -> notes.add("differs: " + text));
+            groupSync.unsynced().forEach(text -> notes.add("differs: " + text));
+        }
+        return new MirrorSync(round.name(), round.state(), round.errorMessage(), round.lastSuccessAgoMs(), notes);
     }
 
     void close() {
         groups.close();
         configs.close();
+        List.copyOf(comparing.keySet()).forEach(this::compared);
     }
 }

@@ -34,7 +34,7 @@ final class Auditor {
         WRITER("W, one writer after the other"),
         READ_ONLY("L, the mirror alone appends until it is stopped, and never after"),
         STOPPED("T, a stopped partition has no open transaction and one end of all producers"),
-        GROUPS("C, committed offsets lie in the log and go back only when the source's do"),
+        GROUPS("C, committed offsets lie in the log and go back only when the source's change"),
         STATES("S, states change as the table says, each durable before its effect"),
         REPLICAS("M, no replica keeps what the leader was cut of"),
         PROGRESS("P, when all is well again everything is copied");
@@ -352,7 +352,7 @@ final class Auditor {
                         && offset < log.batches.firstEntry().getValue().next());
     }
 
-    /** @param before what was committed, or -1; {@code back} the source's own went back, or the log was cut */
+    /** @param before what was committed, or -1; {@code back} whether the source's offset has changed */
     void committed(String group, At at, long before, long offset, int epoch, boolean back) {
         broker.logs.forEach((id, log) -> {
             if (id.topic().equals(at.topic()) && id.partition() == at.partition()) {
@@ -363,9 +363,14 @@ final class Auditor {
                 require(Promise.GROUPS, epoch <= log.leaderEpoch, group + " gets epoch " + epoch + " in " + id);
             }
         });
+        boolean clampedByStop = broker.logs.entrySet().stream()
+                .anyMatch(log ->
+                        at.equals(new At(log.getKey().topic(), log.getKey().partition()))
+                                && log.getValue().closed
+                                && before > log.getValue().highWatermark());
         require(
                 Promise.GROUPS,
-                offset >= before || back,
+                offset >= before || back || clampedByStop,
                 group + " goes back from " + before + " to " + offset + " in " + at);
     }
 

@@ -1,10 +1,10 @@
 package io.kagami.mirror;
 
-import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -13,12 +13,17 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Groups of the simulated broker; they survive crashes. */
 final class SimGroups implements LocalGroups {
     final Map<String, Map<At, Committed>> groups = new TreeMap<>();
-    final Map<String, Integer> members = new HashMap<>();
+    /** The topics that live members of each group subscribe to. */
+    final Map<String, Set<String>> subscriptions = new HashMap<>();
+
+    boolean unavailable;
     private final Sim sim;
     private final Set<Runnable> running = new LinkedHashSet<>();
     /** Both null when nobody looks on. */
@@ -31,6 +36,9 @@ final class SimGroups implements LocalGroups {
     }
 
     private <T> CompletionStage<T> later(Supplier<T> work) {
+        if (unavailable) {
+            return CompletableFuture.failedFuture(Errors.COORDINATOR_NOT_AVAILABLE.exception());
+        }
         CompletableFuture<T> future = new CompletableFuture<>();
         Runnable run = () -> {
             try {
@@ -56,35 +64,56 @@ final class SimGroups implements LocalGroups {
 
     @Override
     public CompletionStage<Standing> standing(String group, Collection<At> partitions) {
-        return later(() -> {
-            Map<At, Committed> found = new HashMap<>(groups.getOrDefault(group, Map.of()));
-            found.keySet().retainAll(partitions);
-            return new Standing(members.getOrDefault(group, 0), found);
-        });
+        return later(() -> ofPartitions(group, partitions));
+    }
+
+    private Standing ofPartitions(String group, Collection<At> partitions) {
+        Standing standing = ofTopics(group, partitions.stream().map(At::topic).collect(Collectors.toSet()));
+        standing.offsets().keySet().retainAll(partitions);
+        return standing;
+    }
+
+    private Standing ofTopics(String group, Set<String> topics) {
+        Map<At, Committed> found = new HashMap<>(groups.getOrDefault(group, Map.of()));
+        found.keySet().removeIf(at -> !topics.contains(at.topic()));
+        Set<String> subscribed = new HashSet<>(subscriptions.getOrDefault(group, Set.of()));
+        subscribed.retainAll(topics);
+        return new Standing(subscribed, found);
     }
 
     @Override
-    public CompletionStage<Void> commit(String group, Map<At, Change> changes) {
+    public CompletionStage<Map<String, Standing>> standings(Set<String> topics) {
+        return later(() -> Stream.concat(groups.keySet().stream(), subscriptions.keySet().stream())
+                .distinct()
+                .collect(Collectors.toMap(group -> group, group -> ofTopics(group, topics))));
+    }
+
+    @Override
+    public CompletionStage<Set<At>> commit(String group, Map<At, Change> changes) {
         return later(() -> {
-            if (members.getOrDefault(group, 0) > 0) {
-                throw new Refused(Errors.NON_EMPTY_GROUP.code(), group + " has members");
-            }
-            Map<At, Committed> before = groups.computeIfAbsent(group, g -> new HashMap<>());
+            Standing before = ofPartitions(group, changes.keySet());
+            Set<At> applied = new HashSet<>();
             changes.forEach((at, change) -> {
-                Committed here = before.get(at);
-                if (change.from() == (here == null ? -1 : here.offset())) {
-                    look(group, at, here, change.to());
-                    before.put(at, change.to());
+                if (change.appliesTo(before, at)) {
+                    look(group, at, before.offsets().get(at), change.to());
+                    groups.computeIfAbsent(group, g -> new HashMap<>()).put(at, change.to());
+                    applied.add(at);
                 }
             });
-            return null;
+            return applied;
         });
+    }
+
+    /** Simulated commits are durable at once, so this only takes time. */
+    @Override
+    public CompletionStage<Void> flush() {
+        return later(() -> null);
     }
 
     private void look(String group, At at, Committed before, Committed now) {
         if (auditor != null) {
             long from = before == null ? -1 : before.offset();
-            boolean back = now.offset() < from && source.wentBack(group, at);
+            boolean back = now.offset() < from && source.changed(group, at);
             auditor.committed(group, at, from, now.offset(), now.leaderEpoch(), back);
         }
     }

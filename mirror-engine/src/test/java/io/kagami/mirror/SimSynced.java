@@ -2,6 +2,7 @@ package io.kagami.mirror;
 
 import io.kagami.mirror.ports.SyncedOffsets;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -19,6 +20,11 @@ final class SimSynced implements SyncedOffsets {
     @Override
     public OptionalLong last(String mirror, Key key) {
         return values.containsKey(key) ? OptionalLong.of(values.get(key)) : OptionalLong.empty();
+    }
+
+    @Override
+    public List<Key> groupKeys(String mirror) {
+        return values.keySet().stream().filter(key -> key.group() != null).toList();
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
@@ -198,16 +199,16 @@ class SyncSimulationTest {
         World world = new World(4);
         world.produce(0, 20);
         world.source.groups.commit("busy", "t0", 0, 3, 0);
-        world.groups.members.put("busy", 2);
+        world.groups.subscriptions.put("busy", Set.of("t0"));
         world.start();
         world.run(5000);
         assertThat(world.committed("busy", 0)).isNull();
         assertThat(world.sync("groups").notes())
-                .anyMatch(note -> note.contains("1 groups have members here") && note.contains("busy"));
-        world.groups.members.remove("busy");
+                .anyMatch(note -> note.contains("differs: groups skipped") && note.contains("busy"));
+        world.groups.subscriptions.remove("busy");
         world.run(5000);
         assertThat(world.committed("busy", 0)).isEqualTo(3);
-        assertThat(world.sync("groups").notes()).noneMatch(note -> note.contains("members here"));
+        assertThat(world.sync("groups").notes()).noneMatch(note -> note.contains("busy"));
     }
 
     @Test

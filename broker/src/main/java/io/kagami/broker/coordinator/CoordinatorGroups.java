@@ -10,25 +10,25 @@ import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
-import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
-import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
-import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The groups of this cluster as the mirrors see them: they commit like a tool does, into a group without members. A shard that is being
+ * The groups of this cluster as the mirrors see them: they commit for topics that no live member subscribes to. A shard that is being
  * loaded is asked again for a while. Thread-safe, nothing blocks.
  */
 public final class CoordinatorGroups implements LocalGroups {
@@ -49,53 +49,79 @@ public final class CoordinatorGroups implements LocalGroups {
     public CompletionStage<Standing> standing(String group, Collection<At> partitions) {
         return patiently(() -> {
             if (coordinator.everyHost().isEmpty()) {
-                return CompletableFuture.completedFuture(new Standing(0, Map.of()));
+                return CompletableFuture.completedFuture(Standing.NONE);
             }
             return coordinator.hostOf(group).read(Standing.class, shard -> standing(shard, group, partitions));
         });
     }
 
     private static Standing standing(GroupShard shard, String group, Collection<At> partitions) {
-        Map<String, List<Integer>> topics = new TreeMap<>();
-        partitions.forEach(
-                at -> topics.computeIfAbsent(at.topic(), t -> new ArrayList<>()).add(at.partition()));
-        OffsetFetchRequestGroup request = new OffsetFetchRequestGroup().setGroupId(group);
-        topics.forEach((topic, numbers) -> request.topics()
-                .add(new OffsetFetchRequestTopics().setName(topic).setPartitionIndexes(numbers)));
-        OffsetFetchResponseGroup found = shard.fetchOffsets(request);
+        Standing all = ofTopics(shard, group, partitions.stream().map(At::topic).collect(Collectors.toSet()));
+        all.offsets().keySet().retainAll(new HashSet<>(partitions));
+        return all;
+    }
+
+    private static Standing ofTopics(GroupShard shard, String group, Set<String> topics) {
         Map<At, Committed> offsets = new HashMap<>();
-        found.topics().forEach(topic -> topic.partitions().forEach(row -> {
-            if (row.committedOffset() >= 0) {
+        shard.committedBy(group, topics).forEach(row -> {
+            Commit commit = row.value();
+            if (commit.offset() >= 0) {
                 offsets.put(
-                        new At(topic.name(), row.partitionIndex()),
-                        new Committed(row.committedOffset(), row.committedLeaderEpoch(), row.metadata()));
+                        new At(row.topic(), row.partition()),
+                        new Committed(commit.offset(), commit.leaderEpoch(), commit.metadata()));
             }
-        }));
-        return new Standing(shard.membersOf(group), offsets);
+        });
+        return new Standing(shard.subscribed(group, topics), offsets);
     }
 
     @Override
-    public CompletionStage<Void> commit(String group, Map<At, Change> changes) {
+    public CompletionStage<Map<String, Standing>> standings(Set<String> topics) {
+        return onEvery(host -> host.read(Standings.class, shard -> ofShard(shard, topics)))
+                .thenApply(shards -> {
+                    Map<String, Standing> all = new HashMap<>();
+                    shards.forEach(shard -> all.putAll(shard.groups()));
+                    return all;
+                });
+    }
+
+    private record Standings(Map<String, Standing> groups) {}
+
+    private static Standings ofShard(GroupShard shard, Set<String> topics) {
+        Map<String, Standing> groups = new HashMap<>();
+        for (String group : shard.groupIds()) {
+            Standing standing = ofTopics(shard, group, topics);
+            if (!standing.offsets().isEmpty() || !standing.subscribed().isEmpty()) {
+                groups.put(group, standing);
+            }
+        }
+        return new Standings(groups);
+    }
+
+    @Override
+    public CompletionStage<Void> flush() {
+        return onEvery(ShardHost::force).thenApply(flushed -> null);
+    }
+
+    @Override
+    public CompletionStage<Set<At>> commit(String group, Map<At, Change> changes) {
         return coordinator
                 .ensureTopic()
                 .thenCompose(done -> patiently(() -> coordinator
                         .hostOf(group)
                         .change(
                                 OffsetCommitResponseData.class,
-                                (shard, token, now) -> shard.onCommit(
+                                (shard, token, now) -> shard.onMirrorCommit(
                                         token,
                                         request(group, changes, standing(shard, group, changes.keySet())),
-                                        OffsetCommitRequestData.HIGHEST_SUPPORTED_VERSION,
                                         now))))
-                .thenAccept(reply -> check(group, reply));
+                .thenApply(reply -> applied(group, reply));
     }
 
     /** No generation, no member, no end of its own: as a tool commits. */
     private static OffsetCommitRequestData request(String group, Map<At, Change> changes, Standing now) {
         Map<String, OffsetCommitRequestTopic> topics = new TreeMap<>();
         changes.forEach((at, change) -> {
-            Committed here = now.offsets().get(at);
-            if (change.from() != (here == null ? -1 : here.offset())) {
+            if (!change.appliesTo(now, at)) {
                 return;
             }
             topics.computeIfAbsent(at.topic(), t -> new OffsetCommitRequestTopic().setName(t))
@@ -114,19 +140,19 @@ public final class CoordinatorGroups implements LocalGroups {
                 .setTopics(new ArrayList<>(topics.values()));
     }
 
-    private static void check(String group, OffsetCommitResponseData reply) {
+    private static Set<At> applied(String group, OffsetCommitResponseData reply) {
+        Set<At> applied = new HashSet<>();
         reply.topics().forEach(topic -> topic.partitions().forEach(row -> {
             Errors error = Errors.forCode(row.errorCode());
-            if (error == Errors.UNKNOWN_MEMBER_ID) {
-                throw new Refused(Errors.NON_EMPTY_GROUP.code(), "group " + Printable.of(group) + " has members here");
-            }
             if (error != Errors.NONE) {
                 throw new Refused(
                         error.code(),
                         "the offset of group " + Printable.of(group) + " for " + topic.name() + "-"
                                 + row.partitionIndex() + " was not stored: " + error.name());
             }
+            applied.add(new At(topic.name(), row.partitionIndex()));
         }));
+        return applied;
     }
 
     @Override

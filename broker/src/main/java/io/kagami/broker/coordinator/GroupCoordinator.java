@@ -2,10 +2,12 @@ package io.kagami.broker.coordinator;
 
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.RetiredTopic;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.ConsumerLimits;
 import io.kagami.broker.core.group.GroupLimits;
+import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.time.Clocks;
 import java.util.List;
@@ -24,6 +26,7 @@ public final class GroupCoordinator implements AutoCloseable {
 
     private final CoordinatorTimerLoop timers = new CoordinatorTimerLoop();
     private final ShardedTopic<ShardHost> shards;
+    private volatile OffsetRetention retention;
 
     private GroupCoordinator(
             Cluster cluster,
@@ -33,6 +36,11 @@ public final class GroupCoordinator implements AutoCloseable {
             Supplier<ConsumerLimits> consumerLimits,
             Clocks clocks) {
         Set<String> deletedBefore = deletedTopics(cluster.image());
+        // The coordinator starts before the mirrors. If they have stored anything, no offset expires until they are up.
+        long startMs = cluster.image().topics().keySet().stream().anyMatch(OwnTopics::reserved)
+                ? OffsetRetention.NOT_STARTED
+                : OffsetRetention.NO_DELAY;
+        this.retention = (group, name, partition) -> startMs;
         this.shards = new ShardedTopic<>(
                 cluster,
                 partitions,
@@ -55,10 +63,16 @@ public final class GroupCoordinator implements AutoCloseable {
             Clocks clocks) {
         GroupCoordinator coordinator = new GroupCoordinator(cluster, partitions, topic, limits, consumerLimits, clocks);
         coordinator.timers.every(LOOK_FOR_PARTITIONS_MS, coordinator.shards::openAll);
-        coordinator.timers.every(expiryMs, () -> coordinator.shards.open().forEach(ShardHost::expire));
+        coordinator.timers.every(
+                expiryMs, () -> coordinator.shards.open().forEach(host -> host.expire(coordinator.retention)));
         cluster.listen(coordinator::onImage);
         coordinator.shards.openAll();
         return coordinator;
+    }
+
+    /** @param mirrors is called on the shards' loops */
+    public void retainOffsets(OffsetRetention mirrors) {
+        retention = mirrors;
     }
 
     private void onImage(ClusterImage before, ClusterImage after) {

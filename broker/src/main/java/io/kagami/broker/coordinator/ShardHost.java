@@ -6,6 +6,7 @@ import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.core.group.GroupRecord;
 import io.kagami.broker.core.group.GroupRecords;
 import io.kagami.broker.core.group.GroupShard;
+import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.core.group.Outcome;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.time.Clocks;
@@ -169,21 +170,21 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
     }
 
     /** Looks for offsets and groups whose time is over. */
-    void expire() {
+    void expire(OffsetRetention retention) {
         post(() -> later(() -> {
             if (free()) {
-                expireSome(shard().groupIds().iterator());
+                expireSome(shard().groupIds().iterator(), retention);
             }
         }));
     }
 
-    private void expireSome(Iterator<String> groupIds) {
+    private void expireSome(Iterator<String> groupIds, OffsetRetention retention) {
         for (int i = 0; i < EXPIRY_SLICE && groupIds.hasNext(); i++) {
             String groupId = groupIds.next();
-            later(() -> decide(() -> shard().onExpiry(groupId, settledMs())));
+            later(() -> decide(() -> shard().onExpiry(groupId, retention, settledMs())));
         }
         if (groupIds.hasNext()) {
-            later(() -> expireSome(groupIds));
+            later(() -> expireSome(groupIds, retention));
         }
     }
 

@@ -3,6 +3,7 @@ package io.kagami.broker.mirror;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.core.mirror.FencedWrite;
 import io.kagami.broker.core.mirror.StateTable;
 import io.kagami.broker.core.mirror.StoreKey;
@@ -346,6 +347,38 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
         Long offset =
                 stored == null ? null : open.of(stored).held().shown.synced().get(stored);
         return offset == null ? OptionalLong.empty() : OptionalLong.of(offset);
+    }
+
+    @Override
+    public List<Key> groupKeys(String mirror) {
+        Shards open = shards;
+        return open == null
+                ? List.of()
+                : open.list().stream()
+                        .flatMap(shard -> shard.held().shown.synced().keySet().stream())
+                        .filter(key -> key.group() != null && key.mirror().equals(mirror) && current(key))
+                        .map(key -> new Key(key.group(), key.topicId(), key.partition()))
+                        .toList();
+    }
+
+    /** See {@link OffsetRetention}. The time of the stop is in the last mirrored position, which outlives the mirror. */
+    long retentionStartMs(String group, String topicName, int partition) {
+        TopicImage image = cluster.image().topics().get(topicName);
+        if (image == null) {
+            return OffsetRetention.NO_DELAY;
+        }
+        boolean mirrored = image.mirror() != null && (image.mirrored() || phase(image, partition) != Phase.STOPPED);
+        if (!isLoaded()
+                || (mirrored
+                        && last(image.mirror(), new Key(group, image.id(), partition))
+                                .isPresent())) {
+            return OffsetRetention.NOT_STARTED;
+        }
+        return sources.stream()
+                .flatMap(source -> lastPosition(source, image.id(), partition).stream())
+                .mapToLong(LastPosition::stoppedAtMs)
+                .max()
+                .orElse(OffsetRetention.NO_DELAY);
     }
 
     /** Null when the topic is gone. */

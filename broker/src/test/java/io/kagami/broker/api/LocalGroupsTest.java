@@ -13,15 +13,17 @@ import io.kagami.mirror.ports.LocalGroups.Standing;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.common.errors.KafkaStorageException;
+import org.apache.kafka.common.message.ConsumerProtocolSubscription;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
 import org.apache.kafka.common.message.JoinGroupResponseData;
-import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.MessageUtil;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,13 +45,17 @@ class LocalGroupsTest {
     }
 
     private static JoinGroupResponseData join(GroupWorld world, String group) {
+        return join(world, group, new byte[0]);
+    }
+
+    private static JoinGroupResponseData join(GroupWorld world, String group, byte[] subscription) {
         JoinGroupRequestData request = new JoinGroupRequestData()
                 .setGroupId(group)
                 .setMemberId("")
                 .setProtocolType("consumer")
                 .setSessionTimeoutMs(60_000)
                 .setRebalanceTimeoutMs(60_000);
-        request.protocols().add(new JoinGroupRequestProtocol().setName("range").setMetadata(new byte[0]));
+        request.protocols().add(new JoinGroupRequestProtocol().setName("range").setMetadata(subscription));
         return world.ask(JoinGroupResponseData.class, request, 3);
     }
 
@@ -57,14 +63,14 @@ class LocalGroupsTest {
     void aClusterThatNeverSawAGroupAnswersWithNothingAndTakesACommit() throws Exception {
         try (GroupWorld world = new GroupWorld(directory, 0)) {
             LocalGroups groups = world.local();
-            assertThat(get(groups.standing("g", List.of(T0)))).isEqualTo(new Standing(0, Map.of()));
+            assertThat(get(groups.standing("g", List.of(T0)))).isEqualTo(Standing.NONE);
             assertThat(get(groups.committed("t", 0))).isEmpty();
             assertThat(get(groups.rewind("t", 0, 0, -1))).isEmpty();
             get(groups.commit(
                     "g", Map.of(T0, to(-1, new Committed(0, 3, "from there")), T1, to(-1, new Committed(9, -1, "")))));
             assertThat(get(groups.standing("g", List.of(T0, T1, new At("u", 0)))))
                     .isEqualTo(new Standing(
-                            0, Map.of(T0, new Committed(0, 3, "from there"), T1, new Committed(9, -1, ""))));
+                            Set.of(), Map.of(T0, new Committed(0, 3, "from there"), T1, new Committed(9, -1, ""))));
         }
     }
 
@@ -84,19 +90,39 @@ class LocalGroupsTest {
     }
 
     @Test
-    void aGroupWithMembersIsCountedAndTakesNoCommit() throws Exception {
+    void aMemberWithAnUnreadableSubscriptionBlocksEveryTopic() throws Exception {
         try (GroupWorld world = new GroupWorld(directory, 0)) {
             LocalGroups groups = world.local();
             get(groups.commit("g", Map.of(T0, to(-1, new Committed(5, -1, "")))));
             assertThat(join(world, "g").errorCode()).isZero();
             assertThat(get(groups.standing("g", List.of(T0))))
-                    .isEqualTo(new Standing(1, Map.of(T0, new Committed(5, -1, ""))));
-            assertThatThrownBy(() -> get(groups.commit("g", Map.of(T0, to(5, new Committed(7, -1, ""))))))
-                    .isInstanceOf(Refused.class)
-                    .hasMessageContaining("group g has members here")
-                    .extracting(e -> ((Refused) e).errorCode())
-                    .isEqualTo(Errors.NON_EMPTY_GROUP.code());
+                    .isEqualTo(new Standing(Set.of("t"), Map.of(T0, new Committed(5, -1, ""))));
+            assertThat(get(groups.commit("g", Map.of(T0, to(5, new Committed(7, -1, ""))))))
+                    .isEmpty();
             assertThat(get(groups.committed("t", 0))).isEqualTo(Map.of("g", new Committed(5, -1, "")));
+        }
+    }
+
+    @Test
+    void aLiveGroupTakesOffsetsOfTopicsThatNoMemberSubscribesTo() throws Exception {
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            LocalGroups groups = world.local();
+            Committed five = new Committed(5, -1, "");
+            Committed six = new Committed(6, -1, "");
+            At other = new At("u", 0);
+            get(groups.commit("g", Map.of(T0, to(-1, five))));
+            join(
+                    world,
+                    "g",
+                    MessageUtil.toVersionPrefixedBytes(
+                            (short) 0, new ConsumerProtocolSubscription().setTopics(List.of("t"))));
+            assertThat(get(groups.commit("g", Map.of(T0, to(5, six), other, to(-1, six)))))
+                    .containsExactly(other);
+            assertThat(get(groups.standings(Set.of("t", "u"))))
+                    .isEqualTo(Map.of("g", new Standing(Set.of("t"), Map.of(T0, five, other, six))));
+            assertThat(get(groups.standings(Set.of("v")))).isEmpty();
+            assertThat(get(groups.commit("g", Map.of(T0, new Change(5, six, true)))))
+                    .containsExactly(T0);
         }
     }
 

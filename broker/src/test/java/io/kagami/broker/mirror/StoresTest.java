@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.core.mirror.LedgerJson;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
@@ -12,6 +13,7 @@ import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.GroupDifference;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.PartitionState;
@@ -20,6 +22,7 @@ import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.core.Salvaged;
 import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.SyncedOffsets;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -134,6 +137,27 @@ class StoresTest {
                 .failsWithin(Duration.ofSeconds(30))
                 .withThrowableThat()
                 .withCauseInstanceOf(MirrorJournal.Fenced.class);
+    }
+
+    @Test
+    void theRetentionOfSyncedOffsetsStartsAtTheStopAndOutlivesTheMirror() {
+        get(cluster.createMirror("m", Map.of()));
+        create("t", ID, 1);
+        SyncedOffsets.Key key = new SyncedOffsets.Key("g", ID, 0);
+        get(states.put("m", Map.of(key, 5L, SyncedOffsets.Key.ofCompleteness(ID, 0), 1L)));
+        restart();
+        assertThat(states.groupKeys("m")).containsExactly(key);
+        assertThat(states.retentionStartMs("g", "t", 0)).isEqualTo(OffsetRetention.NOT_STARTED);
+        assertThat(states.retentionStartMs("local", "t", 0)).isEqualTo(OffsetRetention.NO_DELAY);
+        get(cluster.setDesired("m", List.of("t"), Desired.STOPPED, Set.of()));
+        assertThat(states.retentionStartMs("g", "t", 0)).isEqualTo(OffsetRetention.NOT_STARTED);
+        get(states.putLastPosition(
+                "source", ID, 0, new LastPosition(cluster.image().index(), "m", 4, 100, 777)));
+        get(states.propose(at(0), in(Phase.STOPPED), 0));
+        assertThat(states.retentionStartMs("g", "t", 0)).isEqualTo(777);
+        get(cluster.deleteMirror("m"));
+        restart();
+        assertThat(states.retentionStartMs("g", "t", 0)).isEqualTo(777);
     }
 
     @Test
@@ -258,7 +282,9 @@ class StoresTest {
                         true,
                         List.of(new Receipt.AbortedTransaction(4, 5, 6)),
                         remark)),
-                List.of(new Receipt.GroupReceipt("g", 0, 7, 8)));
+                List.of(
+                        new Receipt.GroupReceipt("g", 0, 7, 8),
+                        new Receipt.GroupReceipt("h", 0, 7, -1, GroupDifference.GONE)));
     }
 
     @Test

@@ -1,58 +1,82 @@
 package io.kagami.mirror.core;
 
-import java.util.OptionalLong;
+import io.kagami.mirror.core.SyncedOffset.State;
 import java.util.function.LongToIntFunction;
 
 /**
- * Which committed offset of the source is committed here, and with which leader epoch. The same number as at the source, unless the
- * record it stands before is not here (yet); never backwards, unless the source went backwards.
+ * Decides which offset a group gets on the destination, and with which leader epoch: the source's offset, clamped to the destination's log.
+ * An offset that is ahead of the source's moves back only when the source's changes.
  */
 public final class GroupRules {
-    private static final Verdict LEAVE = new Verdict(false, false, -1, -1);
-
     private GroupRules() {}
 
-    /** @param offset as committed at the source; negative: nothing is */
+    /** @param offset as committed on the source; negative if there is none */
     public record There(long offset, int leaderEpoch, String metadata) {}
 
-    /** The local log of the partition. */
-    public record Log(long startOffset, long highWatermark, int leaderEpoch) {}
-
-    /**
-     * What to do.
-     *
-     * @param commit false: leave what is here
-     * @param back the offset moves backwards
-     * @param offset to commit
-     * @param leaderEpoch to commit, -1 when no epoch can be told safely
-     */
-    public record Verdict(boolean commit, boolean back, long offset, int leaderEpoch) {}
-
-    /**
-     * @param synced what was committed at the source when it was looked at last
-     * @param here what is committed here
-     * @param epochAt epoch of the local batch that holds an offset, -1 when unknown
-     */
-    public static Verdict judge(
-            There there, OptionalLong synced, OptionalLong here, Log log, LongToIntFunction epochAt) {
-        if (there.offset() < 0) {
-            return LEAVE;
+    /** The destination's log of the partition. */
+    public record Log(long startOffset, long highWatermark, int leaderEpoch) {
+        public long clamp(long offset) {
+            return Math.max(startOffset, Math.min(offset, highWatermark));
         }
-        long target = Math.max(log.startOffset(), Math.min(there.offset(), log.highWatermark()));
-        boolean back = here.isPresent() && here.getAsLong() > target;
-        boolean droppedThere = synced.isPresent() && there.offset() < synced.getAsLong();
-        boolean same = here.isPresent() && here.getAsLong() == target;
-        if (same || (back && !droppedThere)) {
-            return LEAVE;
-        }
-        return new Verdict(true, back, target, epoch(there, target, log, epochAt));
     }
 
-    /** An epoch above the leader's would make consumers refresh their metadata for ever. */
-    private static int epoch(There there, long target, Log log, LongToIntFunction epochAt) {
-        int epoch = there.leaderEpoch();
-        if (target != there.offset()) {
-            epoch = target > log.startOffset() ? epochAt.applyAsInt(target - 1) : -1;
+    /**
+     * @param commit false if the destination's offset stays
+     * @param back whether the offset moves backwards
+     * @param offset the destination's offset afterwards
+     * @param after what is stored once the commit is made
+     */
+    public record Verdict(boolean commit, boolean back, long offset, SyncedOffset after) {
+        /** What is stored before the commit. Any round repeats a lost forward commit; a backward commit is repeated only while it is PENDING. */
+        public SyncedOffset before() {
+            return back ? after.with(State.PENDING) : after;
+        }
+    }
+
+    /**
+     * @param source the source's offset, not negative
+     * @param last null if the offset was never read
+     * @param destination the destination's offset, or -1
+     * @param subscribed whether a live member on the destination subscribes to the topic
+     */
+    public static Verdict judge(long source, SyncedOffset last, long destination, boolean subscribed, Log log) {
+        SyncedOffset read = new SyncedOffset(source, State.SYNCED);
+        boolean changed = last != null && (last.state() == State.PENDING || last.sourceOffset() != read.sourceOffset());
+        if (subscribed) {
+            return new Verdict(
+                    false, false, destination, changed && destination != source ? read.with(State.PENDING) : read);
+        }
+        long target = log.clamp(source);
+        boolean ahead = destination > Math.max(source, target);
+        boolean back = ahead && changed;
+        long offset = back ? target : Math.max(destination, target);
+        return new Verdict(offset != destination, back, offset, offset < source ? read.with(State.CLAMPED) : read);
+    }
+
+    /**
+     * The offset with which a synced group leaves the mirror: within the log, and as close to the source's as the records allow that arrived
+     * since it was clamped.
+     *
+     * @param follows whether the group still follows the source
+     * @param mirroredEnd end offset of the mirrored records; the stop's control records lie above it
+     */
+    public static long atStop(SyncedOffset last, long destination, boolean follows, long mirroredEnd, Log log) {
+        long offset = destination > log.highWatermark() ? mirroredEnd : destination;
+        if (follows && last.state() == State.CLAMPED) {
+            offset = Math.max(offset, Math.min(last.sourceOffset(), mirroredEnd));
+        }
+        return log.clamp(offset);
+    }
+
+    /**
+     * The leader epoch to commit with {@code offset}, or -1. An epoch above the leader's would make consumers refresh their metadata forever.
+     *
+     * @param epochAt epoch of the destination's batch that holds an offset, or -1
+     */
+    public static int epoch(There source, long offset, Log log, LongToIntFunction epochAt) {
+        int epoch = source.leaderEpoch();
+        if (offset != source.offset()) {
+            epoch = offset > log.startOffset() ? epochAt.applyAsInt(offset - 1) : -1;
         }
         return epoch <= log.leaderEpoch() ? Math.max(-1, epoch) : -1;
     }

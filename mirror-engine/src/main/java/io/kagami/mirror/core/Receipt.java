@@ -80,6 +80,14 @@ public record Receipt(
     /** A transaction open at the stop. */
     public record AbortedTransaction(long producerId, int producerEpoch, long firstOffset) {}
 
-    /** A committed offset here, and how old the source's value behind it is. */
-    public record GroupReceipt(String group, int partition, long offset, long ageMs) {}
+    /**
+     * @param offset committed on the destination
+     * @param ageMs time since the offset was last in sync with the source
+     * @param difference null if none is known
+     */
+    public record GroupReceipt(String group, int partition, long offset, long ageMs, GroupDifference difference) {
+        public GroupReceipt(String group, int partition, long offset, long ageMs) {
+            this(group, partition, offset, ageMs, null);
+        }
+    }
 }

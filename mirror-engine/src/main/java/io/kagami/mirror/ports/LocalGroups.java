@@ -3,6 +3,7 @@ package io.kagami.mirror.ports;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /** Consumer groups of this cluster. Any thread, nothing blocks. */
@@ -14,24 +15,48 @@ public interface LocalGroups {
     record Committed(long offset, int leaderEpoch, String metadata) {}
 
     /**
-     * @param members live members; 0 when the group is empty or does not exist
-     * @param offsets what is committed for the partitions asked about
+     * @param subscribed the requested topics that a live member subscribes to
+     * @param offsets what is committed for the requested partitions
      */
-    record Standing(int members, Map<At, Committed> offsets) {}
+    record Standing(Set<String> subscribed, Map<At, Committed> offsets) {
+        public static final Standing NONE = new Standing(Set.of(), Map.of());
+
+        /** Returns -1 if nothing is committed. */
+        public long offset(At at) {
+            Committed committed = offsets.get(at);
+            return committed == null ? -1 : committed.offset();
+        }
+    }
 
     /** @param from offset before */
     record Rewound(String group, long from) {}
 
     CompletionStage<Standing> standing(String group, Collection<At> partitions);
 
-    /** @param from what was committed when it was decided, -1 for nothing */
-    record Change(long from, Committed to) {}
+    /** Every group that has an offset for one of the topics, or subscribes to one. */
+    CompletionStage<Map<String, Standing>> standings(Set<String> topics);
 
     /**
-     * Offsets that somebody else has changed meanwhile are left as they are. Fails with {@link LocalCluster.Refused} when the group has live
-     * members by now, and changes nothing then.
+     * @param from what was committed when it was decided, -1 for nothing
+     * @param evenIfSubscribed whether it also applies while a live member subscribes to the topic
      */
-    CompletionStage<Void> commit(String group, Map<At, Change> changes);
+    record Change(long from, Committed to, boolean evenIfSubscribed) {
+        public Change(long from, Committed to) {
+            this(from, to, false);
+        }
+
+        /** False if a client has committed or subscribed since the change was decided. */
+        public boolean appliesTo(Standing group, At at) {
+            return from == group.offset(at)
+                    && (evenIfSubscribed || !group.subscribed().contains(at.topic()));
+        }
+    }
+
+    /** Atomically checks and commits the changes that still apply, and returns their partitions. */
+    CompletionStage<Set<At>> commit(String group, Map<At, Change> changes);
+
+    /** Completes when all completed commits are on disk. */
+    CompletionStage<Void> flush();
 
     /** Sets every committed offset of the partition above {@code toOffset} to it, durably, in all groups; which ones. */
     CompletionStage<List<Rewound>> rewind(String topic, int partition, long toOffset, int leaderEpoch);

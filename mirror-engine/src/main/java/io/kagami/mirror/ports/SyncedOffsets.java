@@ -1,13 +1,14 @@
 package io.kagami.mirror.ports;
 
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Which committed offsets of the source were seen last, by mirror. Only a drop of such a value may move an offset here backwards, so
- * they outlive a restart. Any thread, nothing blocks.
+ * The source's committed offsets as each mirror last read them, encoded by {@link io.kagami.mirror.core.SyncedOffset}. They survive a restart.
+ * Any thread, nothing blocks.
  */
 public interface SyncedOffsets {
     /**
@@ -23,6 +24,9 @@ public interface SyncedOffsets {
 
     /** The value seen last; empty when there was none. */
     OptionalLong last(String mirror, Key key);
+
+    /** The mirror's keys that have a group. This scans the whole store. */
+    List<Key> groupKeys(String mirror);
 
     /** Completes when the values are on disk; {@link #last} shows them then. */
     CompletionStage<Void> put(String mirror, Map<Key, Long> values);

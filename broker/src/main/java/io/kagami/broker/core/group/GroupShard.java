@@ -280,6 +280,21 @@ public final class GroupShard implements Shard<Outcome> {
         return offsets.commit(token, request, version, producer, nowMs);
     }
 
+    /** As {@link #onCommit}, for a mirror: the group may have members. */
+    public Outcome onMirrorCommit(long token, OffsetCommitRequestData request, long nowMs) {
+        return offsets.sync(token, request, nowMs);
+    }
+
+    /** Those of the topics that a live member of the group subscribes to. */
+    public Set<String> subscribed(String groupId, Set<String> topics) {
+        return offsets.subscribed(groupId, topics);
+    }
+
+    /** The group's offsets for these topics. */
+    public List<Offset> committedBy(String groupId, Set<String> topics) {
+        return offsets.committedBy(groupId, topics);
+    }
+
     /** Committed offsets of a group, all of them when the request names no topics; -1 where there is none. */
     public OffsetFetchResponseGroup fetchOffsets(OffsetFetchRequestGroup request) {
         return offsets.fetch(request, false);
@@ -317,7 +332,12 @@ public final class GroupShard implements Shard<Outcome> {
 
     /** Drops what offsets.retention.minutes allows to drop, of one group. */
     public Outcome onExpiry(String groupId, long nowMs) {
-        return offsets.expire(groupId, nowMs);
+        return onExpiry(groupId, (group, topic, partition) -> OffsetRetention.NO_DELAY, nowMs);
+    }
+
+    /** As the other, but keeps the offsets whose retention starts later. */
+    public Outcome onExpiry(String groupId, OffsetRetention retention, long nowMs) {
+        return offsets.expire(groupId, retention, nowMs);
     }
 
     public Collection<String> groupIds() {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
@@ -63,6 +64,47 @@ final class OffsetRules {
         if (error == Errors.NONE && group != null && group.member(request.memberId()) != null) {
             rebalance.heard(group, group.member(request.memberId()), nowMs);
         }
+        return store(token, request, error, out, nowMs);
+    }
+
+    /** A mirror is no member, and its commit is not fenced by the group's generation. */
+    Outcome sync(long token, OffsetCommitRequestData request, long nowMs) {
+        boolean fits = groups.containsKey(request.groupId()) || groups.size() < limits.groupsMax();
+        return store(
+                token,
+                request,
+                fits ? Errors.NONE : Errors.COORDINATOR_NOT_AVAILABLE,
+                new Outcome.Builder(request.groupId(), nowMs),
+                nowMs);
+    }
+
+    /** Members whose subscriptions are not known count as subscribing to every topic. */
+    Set<String> subscribed(String groupId, Set<String> topics) {
+        ConsumerGroup modern = consumers.get(groupId);
+        ClassicGroup group = groups.get(groupId);
+        Set<String> all = Set.of();
+        if (modern != null) {
+            all = modern.topics();
+        } else if (group != null && !group.members().isEmpty()) {
+            all = ClassicGroup.CONSUMER_TYPE.equals(group.protocolType()) ? group.subscribedTopics() : null;
+        }
+        return all == null ? topics : all.stream().filter(topics::contains).collect(Collectors.toSet());
+    }
+
+    List<Offset> committedBy(String groupId, Set<String> topics) {
+        List<Offset> found = new ArrayList<>();
+        ClassicGroup group = groups.get(groupId);
+        if (group != null) {
+            group.offsets().all().forEach((topic, partitions) -> {
+                if (topics.contains(topic)) {
+                    partitions.forEach((partition, commit) -> found.add(new Offset(groupId, topic, partition, commit)));
+                }
+            });
+        }
+        return found;
+    }
+
+    private Outcome store(long token, OffsetCommitRequestData request, Errors error, Outcome.Builder out, long nowMs) {
         OffsetCommitResponseData reply = new OffsetCommitResponseData();
         for (OffsetCommitRequestTopic topic : request.topics()) {
             OffsetCommitResponseTopic answered =
@@ -301,7 +343,7 @@ final class OffsetRules {
         return out.build();
     }
 
-    Outcome expire(String groupId, long nowMs) {
+    Outcome expire(String groupId, OffsetRetention retention, long nowMs) {
         Outcome.Builder out = new Outcome.Builder(groupId, nowMs);
         ClassicGroup group = groups.get(groupId);
         ConsumerGroup modern = consumers.get(groupId);
@@ -312,6 +354,9 @@ final class OffsetRules {
             return out.build();
         }
         List<GroupRecord> old = new ArrayList<>(modern == null ? expired(group, nowMs) : expired(group, modern, nowMs));
+        old.removeIf(record -> record instanceof Offset offset
+                && retention.startMs(groupId, offset.topic(), offset.partition())
+                        > nowMs - limits.offsetsRetentionMs());
         // a tombstone would take along what a transaction may commit yet
         old.removeAll(open.tombstones(record -> record.groupId().equals(groupId)));
         old.forEach(out::append);

@@ -1,5 +1,6 @@
 package io.kagami.broker.core.mirror;
 
+import io.kagami.mirror.core.GroupDifference;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.core.Receipt.AbortedTransaction;
@@ -128,6 +129,9 @@ public final class LedgerJson {
         map.put("partition", group.partition());
         map.put("offset", group.offset());
         map.put("ageMs", group.ageMs());
+        if (group.difference() != null) {
+            map.put("difference", group.difference());
+        }
         return map;
     }
 
@@ -187,7 +191,8 @@ public final class LedgerJson {
                                         g.text("group"),
                                         g.integer("partition"),
                                         g.number("offset"),
-                                        g.number("ageMs"))),
+                                        g.number("ageMs"),
+                                        g.has("difference") ? GroupDifference.valueOf(g.text("difference")) : null)),
                         in.texts("differences")));
     }
 

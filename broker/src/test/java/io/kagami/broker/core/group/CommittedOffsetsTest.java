@@ -224,6 +224,19 @@ class CommittedOffsetsTest {
     }
 
     @Test
+    void aMirrorDelaysTheStartOfTheRetention() {
+        long retentionMs = GroupLimits.DEFAULT.offsetsRetentionMs();
+        long stoppedAtMs = group.nowMs + 3 * retentionMs;
+        group.askCommit(ShardDriver.commit("g", "", -1, 1), 9);
+        group.carryOut(group.shard.onExpiry("g", (id, topic, partition) -> OffsetRetention.NOT_STARTED, stoppedAtMs));
+        OffsetRetention stopped = (id, topic, partition) -> stoppedAtMs;
+        group.carryOut(group.shard.onExpiry("g", stopped, stoppedAtMs + retentionMs - 1));
+        assertThat(group.committed("g").committedOffset()).isEqualTo(1);
+        group.carryOut(group.shard.onExpiry("g", stopped, stoppedAtMs + retentionMs));
+        assertThat(group.committed("g").committedOffset()).isEqualTo(-1);
+    }
+
+    @Test
     void anExplicitRetentionOfOldClientsIsKept() {
         group.askCommit(ShardDriver.commit("g", "", -1, 1).setRetentionTimeMs(5_000), 2);
         group.restart();

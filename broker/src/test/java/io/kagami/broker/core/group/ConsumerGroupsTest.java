@@ -7,6 +7,7 @@ import io.kagami.broker.core.group.ConsumerLimits.Span;
 import io.kagami.broker.core.group.assign.Assignor;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -304,6 +305,16 @@ class ConsumerGroupsTest {
         assertThat(driver.shard.list()).hasSize(1);
         assertThat(driver.shard.list().get(0).groupType()).isEqualTo("classic");
         assertThat(driver.replayed().list()).isEqualTo(driver.shard.list());
+    }
+
+    @Test
+    void aMirrorSeesTheSubscriptionsAndCommitsWithoutBeingAMember() {
+        driver.beat(join().setSubscribedTopicNames(List.of("u")));
+        assertThat(driver.shard.subscribed("g", Set.of("t", "u"))).containsExactly("u");
+        driver.send((shard, token, nowMs) -> shard.onMirrorCommit(token, ShardDriver.commit("g", "", -1, 42), nowMs));
+        driver.restart();
+        assertThat(driver.committed("g").committedOffset()).isEqualTo(42);
+        assertThat(driver.shard.membersOf("g")).isEqualTo(1);
     }
 
     @Test

@@ -1,0 +1,42 @@
+package io.kagami.mirror;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.BiConsumer;
+
+/** Runs asynchronous tasks with a bound on how many are in flight. Used on the mirror's loop only. */
+final class Windows {
+    private Windows() {}
+
+    /** Consecutive views of at most {@code size} items. */
+    static <T> List<List<T>> split(List<T> items, int size) {
+        List<List<T>> slices = new ArrayList<>();
+        for (int from = 0; from < items.size(); from += size) {
+            slices.add(items.subList(from, Math.min(items.size(), from + size)));
+        }
+        return slices;
+    }
+
+    /** Starts the task for {@code size} items at once, and for the next ones when each has called its callback. */
+    static <T> void run(List<T> items, int size, BiConsumer<T, Runnable> task, Runnable done) {
+        next(split(items, size).iterator(), task, done);
+    }
+
+    private static <T> void next(Iterator<List<T>> windows, BiConsumer<T, Runnable> task, Runnable done) {
+        while (windows.hasNext()) {
+            List<T> window = windows.next();
+            // The extra count keeps tasks that complete immediately from recursing.
+            int[] open = {window.size() + 1};
+            window.forEach(item -> task.accept(item, () -> {
+                if (--open[0] == 0) {
+                    next(windows, task, done);
+                }
+            }));
+            if (--open[0] > 0) {
+                return;
+            }
+        }
+        done.run();
+    }
+}
