@@ -332,6 +332,7 @@ public final class Broker implements AutoCloseable {
                         Broker::problem,
                         this::topicDefault));
         partitions.phases(mirrors::phase);
+        groups.retainOffsets(mirrors.offsetRetention());
         groups.openTransactions();
         families.add(mirrors.handlers(admission));
         families.add(MetadataApis.handlers(

@@ -74,8 +74,8 @@ final class Mirror implements DataPath.Events, Alignment.Outcome, Discovery.Part
         this.syncs = new Syncs(mirror, source, parts::values);
         this.epochs = new EpochRaise(
                 mirror, source, part -> states.event(part, () -> Lifecycle.onEpochRaised(part.state)), this::failed);
-        this.stopping =
-                new Stopping(mirror, source, part -> states.event(part, () -> Lifecycle.onHandedOver(part.state)));
+        this.stopping = new Stopping(
+                mirror, source, syncs.clamp(), part -> states.event(part, () -> Lifecycle.onHandedOver(part.state)));
         this.commands = new MirrorCommands(mirror, this);
         this.lag = new LagTimer(mirror, source, parts::values, priority::holds);
         this.receipts =

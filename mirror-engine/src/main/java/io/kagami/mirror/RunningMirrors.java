@@ -306,9 +306,14 @@ public final class RunningMirrors implements MirrorEngine {
 
     @Override
     public CompletionStage<MirrorDescription> describe(String mirror, boolean withPartitions) {
-        return onLoop(
-                mirror,
-                (entry, answer) -> answer.complete(Descriptions.of(entry.context(), entry.mirror(), withPartitions)));
+        return onLoop(mirror, (entry, answer) -> {
+            Runnable describe = () -> answer.complete(Descriptions.of(entry.context(), entry.mirror(), withPartitions));
+            if (withPartitions) {
+                entry.mirror().syncs().compareGroups(describe);
+            } else {
+                describe.run();
+            }
+        });
     }
 
     @Override

@@ -77,7 +77,7 @@ final class StopCommands {
         Stop stop = new Stop(
                 new ArrayList<>(refused), new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), request.permits(), answer);
         if (request.permits().contains(Permit.DRY_RUN)) {
-            dryRun(stop, request, selection.get(), warnings);
+            running.syncs().compareGroups(() -> dryRun(stop, request, selection.get(), warnings));
         } else if (request.permits().contains(Permit.DRAIN)) {
             drain(stop, request, selection, warnings);
         } else {

@@ -145,12 +145,8 @@ class MutantTest {
                     "committed offsets are bound by the log end",
                     "C, committed",
                     178,
-                    in(GroupSync.class, "log.highWatermark()", "log.endOffset()")),
-            mutant(
-                    "committed offsets go back",
-                    "C, committed",
-                    65,
-                    in(GroupRules.class, "(back && !droppedThere)", "false")),
+                    in(OffsetCommits.class, "log.highWatermark()", "log.endOffset()")),
+            mutant("committed offsets go back", "C, committed", 65, in(GroupRules.class, "ahead && changed", "ahead")),
             mutant(
                     "the log start follows beyond the log end",
                     "log start past",

@@ -4,6 +4,7 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.coordinator.CoordinatorGroups;
 import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.coordinator.TxnCoordinator;
+import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.time.Clocks;
 import io.kagami.mirror.ports.LocalGroups;
@@ -104,6 +105,11 @@ public final class GroupApis implements AutoCloseable {
     /** Groups as the mirrors see them. */
     public LocalGroups local() {
         return new CoordinatorGroups(coordinator);
+    }
+
+    /** Lets the mirrors delay the expiry of committed offsets. */
+    public void retainOffsets(OffsetRetention mirrors) {
+        coordinator.retainOffsets(mirrors);
     }
 
     /** What of the groups and transactions is not available, a sentence each. Any thread. */

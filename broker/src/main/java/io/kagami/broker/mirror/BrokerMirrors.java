@@ -5,6 +5,7 @@ import io.kagami.broker.api.MirrorHandler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.mirror.ConfigAdmission;
@@ -116,6 +117,11 @@ public final class BrokerMirrors implements AutoCloseable {
         mirrors.awaitStates();
         cluster.listen(mirrors::onChange);
         return mirrors;
+    }
+
+    /** Synced offsets do not expire while their topic is mirrored; their retention starts at the stop. */
+    public OffsetRetention offsetRetention() {
+        return states::retentionStartMs;
     }
 
     private void awaitStates() {
