@@ -41,6 +41,7 @@ final class Catalogue {
         }
         rows.add(new StopRow(1_000));
         rows.add(new StopRow(10_000));
+        rows.add(new GroupsRow(10_000));
         rows.add(new ReloadRow(1_000_000));
         return rows;
     }

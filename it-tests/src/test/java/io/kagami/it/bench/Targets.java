@@ -30,6 +30,7 @@ final class Targets {
     private static final String MANY = "scale-10000";
     private static final String STOP_SOME = "stop-1000";
     private static final String STOP_MANY = "stop-10000";
+    private static final String GROUPS = "groups-10000";
 
     /** Which side of its bounds a measured value has to be on. */
     enum Side {
@@ -98,7 +99,8 @@ final class Targets {
                 SOME,
                 MANY,
                 STOP_SOME,
-                STOP_MANY);
+                STOP_MANY,
+                GROUPS);
     }
 
     private static List<Target> all() {
@@ -198,6 +200,9 @@ final class Targets {
         all.add(plain(STOP_SOME + " all written to", Side.AT_MOST, 10, 5, " s", STOP_SOME, "written to after s"));
         // one for the command, one for each 5,000 leader epochs, and few for what comes late
         all.add(plain(STOP_MANY + " records of metadata", Side.AT_MOST, 20, 8, "", STOP_MANY, "metadata records"));
+        all.add(plain(GROUPS + " one sync", Side.AT_MOST, 10, 3, " s", GROUPS, "synced after s"));
+        all.add(plain(
+                GROUPS + " longest record delay", Side.AT_MOST, 1000, 250, " ms", GROUPS, "longest record delay ms"));
     }
 
     private static Target times(
