@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -45,7 +45,7 @@ final class StopCommands {
     private final MirrorContext mirror;
     private final Mirror running;
     private final List<Stop> stops = new ArrayList<>();
-    private final Map<CompletableFuture<List<TopicResult>>, DrainRun> drains = new LinkedHashMap<>();
+    private final IdentityHashMap<CompletableFuture<List<TopicResult>>, DrainRun> drains = new IdentityHashMap<>();
 
     /**
      * @param already those that were stopped before the command
@@ -180,6 +180,11 @@ final class StopCommands {
                             "it was not drained in " + request.timeoutMs() / 1000 + " s and is still mirrored: "
                                     + reason)));
             warnings.addAll(unmirrored(request, result.sourceTopics()));
+            if (!result.drained().isEmpty()
+                    && !mirror.ledger().count(mirror.name()).isEmpty()) {
+                warnings.add("a drain does not undo earlier losses, and this mirror's ledger has "
+                        + mirror.ledger().count(mirror.name()) + "; see kagami ledger --mirror " + mirror.name());
+            }
             record(stop, result.drained());
         });
         drains.put(stop.answer(), run);
