@@ -5,7 +5,7 @@ import io.kagami.mirror.core.SyncedOffset;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Standing;
-import io.kagami.mirror.ports.SyncedOffsets.Key;
+import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -81,7 +81,7 @@ final class GroupComparison {
         partitions.forEach((group, all) -> {
             Standing standing = groups.getOrDefault(group, Standing.NONE);
             for (At at : all) {
-                Key key = new Key(group, ids.get(at.topic()), at.partition());
+                SyncedOffsets.Key key = new SyncedOffsets.Key(group, ids.get(at.topic()), at.partition());
                 SyncedOffset last = synced.get(key);
                 long offset = standing.offset(at);
                 GroupDifference difference =

@@ -14,7 +14,7 @@ import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.LocalPartitions.Position;
-import io.kagami.mirror.ports.SyncedOffsets.Key;
+import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -45,7 +45,7 @@ final class GroupSync {
     private GroupProblems lastProblems = new GroupProblems();
 
     /** One offset that was read from the source. */
-    private record Item(Key key, MirrorPart part, There source) {}
+    private record Item(SyncedOffsets.Key key, MirrorPart part, There source) {}
 
     GroupSync(MirrorContext mirror, SourceCluster source, SyncedGroups synced, Supplier<Collection<MirrorPart>> parts) {
         this.mirror = mirror;
@@ -174,7 +174,7 @@ final class GroupSync {
         @Override
         public void onGroups(Map<String, Offsets> groups, long requestedAtMs, Runnable next) {
             List<Item> items = new ArrayList<>();
-            Map<Key, SyncedOffset> toStore = new HashMap<>();
+            Map<SyncedOffsets.Key, SyncedOffset> toStore = new HashMap<>();
             groups.forEach((group, offsets) -> {
                 offsets.errors().forEach((at, error) -> onError(group, at, error));
                 offsets.committed()
@@ -260,8 +260,8 @@ final class GroupSync {
         /** Decides again, since the log may have changed while the source's offsets were being stored. */
         private void commit(List<Item> items, Map<String, Standing> standings, long requestedAtMs, Runnable next) {
             OffsetCommits commits = new OffsetCommits(mirror, source);
-            Map<Key, SyncedOffset> toStore = new HashMap<>();
-            List<Key> movedBack = new ArrayList<>();
+            Map<SyncedOffsets.Key, SyncedOffset> toStore = new HashMap<>();
+            List<SyncedOffsets.Key> movedBack = new ArrayList<>();
             for (Item item : items) {
                 Position log = log(item.part()).orElse(null);
                 if (log == null) {
@@ -313,8 +313,8 @@ final class GroupSync {
             problems.failed("the synced offsets could not be stored: " + SourceCluster.text(failure));
         }
 
-        private Key key(String group, At at) {
-            return new Key(group, topics.get(at.topic()), at.partition());
+        private SyncedOffsets.Key key(String group, At at) {
+            return new SyncedOffsets.Key(group, topics.get(at.topic()), at.partition());
         }
 
         @Override

@@ -1,7 +1,7 @@
 package io.kagami.mirror;
 
 import io.kagami.mirror.core.SyncedOffset;
-import io.kagami.mirror.ports.SyncedOffsets.Key;
+import io.kagami.mirror.ports.SyncedOffsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +19,7 @@ final class SyncedGroups {
     private final MirrorContext mirror;
     private final SourceCluster source;
     /** When each offset was last in sync. The times do not survive a restart. */
-    private final Map<Uuid, Map<Key, Long>> topics = new HashMap<>();
+    private final Map<Uuid, Map<SyncedOffsets.Key, Long>> topics = new HashMap<>();
 
     SyncedGroups(MirrorContext mirror, SourceCluster source) {
         this.mirror = mirror;
@@ -31,7 +31,7 @@ final class SyncedGroups {
         mirror.synced().groupKeys(mirror.name()).forEach(key -> index(key).putIfAbsent(key, NEVER));
     }
 
-    private Map<Key, Long> index(Key key) {
+    private Map<SyncedOffsets.Key, Long> index(SyncedOffsets.Key key) {
         return topics.computeIfAbsent(key.topicId(), id -> new HashMap<>());
     }
 
@@ -41,7 +41,7 @@ final class SyncedGroups {
     }
 
     /** Null if nothing is stored. */
-    SyncedOffset get(Key key) {
+    SyncedOffset get(SyncedOffsets.Key key) {
         OptionalLong stored = mirror.synced().last(mirror.name(), key);
         return stored.isEmpty() ? null : SyncedOffset.decode(stored.getAsLong());
     }
@@ -50,8 +50,8 @@ final class SyncedGroups {
         return topics.containsKey(topicId);
     }
 
-    void forEach(Uuid topicId, BiConsumer<Key, SyncedOffset> action) {
-        for (Key key : topics.getOrDefault(topicId, Map.of()).keySet()) {
+    void forEach(Uuid topicId, BiConsumer<SyncedOffsets.Key, SyncedOffset> action) {
+        for (SyncedOffsets.Key key : topics.getOrDefault(topicId, Map.of()).keySet()) {
             SyncedOffset stored = get(key);
             if (stored != null) {
                 action.accept(key, stored);
@@ -60,16 +60,16 @@ final class SyncedGroups {
     }
 
     /** Writes the values that differ from the stored ones. {@code done} also runs after a failure. */
-    void store(Map<Key, SyncedOffset> values, Consumer<Throwable> failed, Runnable done) {
+    void store(Map<SyncedOffsets.Key, SyncedOffset> values, Consumer<Throwable> failed, Runnable done) {
         values.keySet().forEach(key -> index(key).putIfAbsent(key, NEVER));
-        List<Key> changed = values.keySet().stream()
+        List<SyncedOffsets.Key> changed = values.keySet().stream()
                 .filter(key -> !values.get(key).equals(get(key)))
                 .toList();
         Windows.run(
                 Windows.split(changed, OFFSETS_PER_WRITE),
                 1,
                 (keys, next) -> {
-                    Map<Key, Long> encoded = new HashMap<>();
+                    Map<SyncedOffsets.Key, Long> encoded = new HashMap<>();
                     keys.forEach(key -> encoded.put(key, values.get(key).encode()));
                     source.onLoop(mirror.synced().put(mirror.name(), encoded), stored -> next.run(), failure -> {
                         failed.accept(failure);
@@ -80,12 +80,12 @@ final class SyncedGroups {
     }
 
     /** The destination has the offset that was requested from the source at that time. */
-    void confirm(Key key, long requestedAtMs) {
+    void confirm(SyncedOffsets.Key key, long requestedAtMs) {
         index(key).put(key, requestedAtMs);
     }
 
     /** Time since the offset was last in sync, or -1 if that is not known. */
-    long ageMs(Key key) {
+    long ageMs(SyncedOffsets.Key key) {
         long atMs = topics.getOrDefault(key.topicId(), Map.of()).getOrDefault(key, NEVER);
         return atMs == NEVER ? -1 : mirror.turns().elapsedMs() - atMs;
     }
