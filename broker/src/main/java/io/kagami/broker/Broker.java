@@ -333,6 +333,7 @@ public final class Broker implements AutoCloseable {
                         this::topicDefault,
                         partitions.cleaning()));
         partitions.phases(mirrors::phase);
+        groups.retainOffsets(mirrors.offsetRetention());
         groups.openTransactions();
         families.add(mirrors.handlers(admission));
         families.add(MetadataApis.handlers(
