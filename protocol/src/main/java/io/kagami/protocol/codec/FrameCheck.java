@@ -7,10 +7,10 @@ public final class FrameCheck {
     private FrameCheck() {}
 
     /**
-     * The body of a response, from the reader index on.
+     * The body of a response, from the reader index on. Trailing bytes are allowed.
      *
-     * @throws MalformedFrame naming the field, when a count or length is not backed by bytes, a tagged field is out of order, bytes
-     *     are left over, or decoding would take more memory than such an answer deserves
+     * @throws MalformedFrame naming the field, when a count or length is not backed by bytes, a tagged field is out of order,
+     *     or decoding would take more memory than such an answer deserves
      */
     public static void response(ByteBuf frame, short apiKey, short version) {
         Shapes.checkResponse(frame, apiKey, version);

@@ -53,9 +53,6 @@ final class Shapes {
             return 0;
         }
         response(key, version).walk(in);
-        if (in.remaining() > 0) {
-            throw new MalformedFrame(in.remaining() + " bytes are left over");
-        }
         return in.charged();
     }
 

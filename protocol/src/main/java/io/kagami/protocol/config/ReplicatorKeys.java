@@ -55,7 +55,7 @@ final class ReplicatorKeys {
             replica.fetch.backoff.ms: use fetch.backoff.ms
             replica.fetch.response.max.bytes: use fetch.response.max.bytes
             replica.socket.receive.buffer.bytes: use socket.receive.buffer.bytes
-            replica.socket.timeout.ms: use request.timeout.ms
+            replica.socket.timeout.ms: use socket.timeout.ms
             topic.config.sync.ms: %s
             acl.sync.enable acl.sync.ms acl.filters: %s
             cluster.link.prefix consumer.group.prefix.enable: %s
