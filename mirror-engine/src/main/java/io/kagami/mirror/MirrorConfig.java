@@ -31,6 +31,8 @@ public record MirrorConfig(
         List<String> bootstrapServers,
         String expectedClusterId,
         int requestTimeoutMs,
+        int fetchTimeoutMs,
+        int setupTimeoutMs,
         int receiveBufferBytes,
         int idleMs,
         FetchPlan.Limits fetch,
@@ -74,6 +76,8 @@ public record MirrorConfig(
                 && Objects.equals(expectedClusterId, other.expectedClusterId)
                 && requestTimeoutMs == other.requestTimeoutMs
                 && receiveBufferBytes == other.receiveBufferBytes
+                && fetchTimeoutMs == other.fetchTimeoutMs
+                && setupTimeoutMs == other.setupTimeoutMs
                 && idleMs == other.idleMs
                 && security.equals(other.security)
                 && problems.equals(other.problems);

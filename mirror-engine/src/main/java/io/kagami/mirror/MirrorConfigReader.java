@@ -38,17 +38,14 @@ final class MirrorConfigReader {
                 number(MirrorKey.FETCH_MIN, 1, FETCH_BYTES_MAX),
                 number(MirrorKey.FETCH_RESPONSE, 1024, FETCH_BYTES_MAX),
                 number(MirrorKey.FETCH_PARTITION, 1024, FETCH_BYTES_MAX));
-        int requestTimeoutMs = number(MirrorKey.REQUEST_TIMEOUT, 100, 3_600_000);
-        if (requestTimeoutMs <= fetch.waitMs()) {
-            problem(
-                    MirrorKey.REQUEST_TIMEOUT,
-                    "must be above fetch.wait.max.ms (" + fetch.waitMs() + "), not " + requestTimeoutMs);
-        }
+        int requestTimeoutMs = timeout(MirrorKey.REQUEST_TIMEOUT, fetch);
         List<String> excludes = patterns(MirrorKey.TOPICS_EXCLUDE);
         return new MirrorConfig(
                 servers(),
                 has(MirrorKey.SOURCE_CLUSTER_ID) ? text(MirrorKey.SOURCE_CLUSTER_ID) : null,
                 requestTimeoutMs,
+                has(MirrorKey.SOCKET_TIMEOUT) ? timeout(MirrorKey.SOCKET_TIMEOUT, fetch) : requestTimeoutMs,
+                number(MirrorKey.SETUP_TIMEOUT, 100, 3_600_000),
                 // The default is not a replica fetcher's 64 KiB: that holds less than two loopback
                 // packets, so some are dropped and retransmitted 200 ms later.
                 number(MirrorKey.RECEIVE_BUFFER, -1, 64 * 1024 * 1024),
@@ -67,6 +64,14 @@ final class MirrorConfigReader {
                 Collections.unmodifiableMap(filters),
                 security(),
                 List.copyOf(problems));
+    }
+
+    private int timeout(MirrorKey key, FetchPlan.Limits fetch) {
+        int timeoutMs = number(key, 100, 3_600_000);
+        if (timeoutMs <= fetch.waitMs()) {
+            problem(key, "must be above fetch.wait.max.ms (" + fetch.waitMs() + "), not " + timeoutMs);
+        }
+        return timeoutMs;
     }
 
     private MirrorConfig.Syncs syncs() {

@@ -30,6 +30,16 @@ public enum MirrorKey {
             "PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL; Kafka's ssl.* and sasl.* client keys apply"),
     REQUEST_TIMEOUT(
             "request.timeout.ms", "30000", ConfigDef.Type.INT, "a request without an answer is given up after this"),
+    SOCKET_TIMEOUT(
+            "socket.timeout.ms",
+            "",
+            ConfigDef.Type.INT,
+            "replaces request.timeout.ms for Fetch requests; empty = request.timeout.ms"),
+    SETUP_TIMEOUT(
+            "socket.connection.setup.timeout.ms",
+            "10000",
+            ConfigDef.Type.LONG,
+            "time limit for opening a connection, including DNS, TLS and SASL"),
     IDLE(
             "connections.max.idle.ms",
             "600000",
