@@ -47,7 +47,6 @@ import org.slf4j.LoggerFactory;
 public final class RunningMirrors implements MirrorEngine {
     private static final Logger LOG = LoggerFactory.getLogger(RunningMirrors.class);
     private static final long CLOSE_WAIT_MS = 5000;
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
     private final LocalPartitions local;
     private final LocalCluster cluster;
@@ -191,12 +190,13 @@ public final class RunningMirrors implements MirrorEngine {
                 config.bootstrapServers(),
                 "kagami-mirror-" + mirror,
                 Duration.ofMillis(config.requestTimeoutMs()),
-                CONNECT_TIMEOUT,
+                Duration.ofMillis(config.setupTimeoutMs()),
                 config.receiveBufferBytes(),
                 frameBytesMax,
                 Duration.ofMillis(config.idleMs()),
                 options.sourceHosts(),
-                credentials.security(mirror, config.security())));
+                credentials.security(mirror, config.security()),
+                Duration.ofMillis(config.fetchTimeoutMs())));
     }
 
     private void begin(MirrorSpec spec) {

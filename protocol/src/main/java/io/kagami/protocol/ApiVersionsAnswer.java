@@ -1,6 +1,7 @@
 package io.kagami.protocol;
 
 import io.kagami.protocol.Api.Visibility;
+import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.Map;
 import java.util.SortedMap;
@@ -12,6 +13,7 @@ import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
 import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
 
 /** What ApiVersions answers, derived from {@link ApiTable}; pure. */
 public final class ApiVersionsAnswer {
@@ -23,6 +25,9 @@ public final class ApiVersionsAnswer {
     private static final short IDENTITY_FROM = 5;
     /** Older clients cannot read a feature that may be at 0. */
     private static final short FROM_ZERO_FROM = 4;
+
+    /** The tagged field in which a Kagami broker names itself to Kagami clients. */
+    private static final int SOFTWARE_TAG = 0x4b47;
 
     private static final int NO_NODE = -1;
     /** The features (KIP-584) by name, each with the one level that it is always at. */
@@ -61,6 +66,9 @@ public final class ApiVersionsAnswer {
                 answer.apiKeys().add(entry(api));
             }
         }
+        if (ours) {
+            answer.unknownTaggedFields().add(softwareField());
+        }
         if (version >= NAMED_FROM) {
             answer.setFinalizedFeaturesEpoch(0);
             FEATURES.forEach((name, level) -> answer.finalizedFeatures()
@@ -77,6 +85,15 @@ public final class ApiVersionsAnswer {
                             .setMaxVersion(level)));
         }
         return answer;
+    }
+
+    /** Whether the response states that the broker is Kagami. The first release does not state it. */
+    public static boolean namesKagami(ApiVersionsResponseData response) {
+        return response.unknownTaggedFields().contains(softwareField());
+    }
+
+    private static RawTaggedField softwareField() {
+        return new RawTaggedField(SOFTWARE_TAG, KAGAMI.getBytes(StandardCharsets.US_ASCII));
     }
 
     private static Errors check(short version, ApiVersionsRequestData request, String clusterId, int nodeId) {

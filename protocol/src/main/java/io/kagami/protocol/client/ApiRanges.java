@@ -24,10 +24,13 @@ final class ApiRanges {
         this.theirs = theirs;
     }
 
-    static ApiRanges of(ApiVersionsResponseData answer) {
+    /** Private keys count only if the peer is Kagami. */
+    static ApiRanges of(ApiVersionsResponseData answer, PeerIdentity peer) {
         Map<Short, Range> ranges = new HashMap<>();
         for (ApiVersionsResponseData.ApiVersion api : answer.apiKeys()) {
-            ranges.put(api.apiKey(), new Range(api.minVersion(), api.maxVersion()));
+            if (peer == PeerIdentity.KAGAMI || PrivateApi.find(api.apiKey()) == null) {
+                ranges.put(api.apiKey(), new Range(api.minVersion(), api.maxVersion()));
+            }
         }
         return new ApiRanges(Map.copyOf(ranges));
     }

@@ -8,12 +8,13 @@ import java.util.concurrent.TimeUnit;
 
 /** The way to one broker: its shared connection, opened when needed, and the pause between attempts. Thread-safe. */
 final class BrokerLine {
-    /** A connection that lived shorter counts as a failed attempt, or a broker that hangs up at once would be called in a hot loop. */
+    /** A connection that breaks sooner counts as a failed attempt, or a broker that hangs up at once would be called in a hot loop. */
     private static final long STABLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Node node;
     private final ClientOptions options;
     private final EventLoopGroup group;
+    private final HostAddresses addresses = new HostAddresses();
     private final Backoff backoff = new Backoff(new SplittableRandom());
     private CompletableFuture<NettyConnection> shared;
     private boolean closed;
@@ -64,7 +65,7 @@ final class BrokerLine {
                 return CompletableFuture.failedFuture(shutDown());
             }
         }
-        return pause.thenCompose(ready -> NettyConnection.connect(options, node, group))
+        return pause.thenCompose(ready -> new Connecting(options, node, group, addresses).start())
                 .whenComplete((connection, error) -> {
                     if (error != null) {
                         backoff.failed(System.nanoTime());
@@ -77,7 +78,7 @@ final class BrokerLine {
     private void opened(NettyConnection connection) {
         long since = System.nanoTime();
         connection.closed().thenAccept(reason -> {
-            if (System.nanoTime() - since < STABLE_NANOS) {
+            if (!connection.released() && System.nanoTime() - since < STABLE_NANOS) {
                 backoff.failed(System.nanoTime());
             } else {
                 backoff.succeeded();
@@ -91,8 +92,15 @@ final class BrokerLine {
 
     synchronized void close() {
         closed = true;
-        if (shared != null) {
-            shared.thenAccept(NettyConnection::close);
+        disconnect();
+    }
+
+    /** Closes the shared connection; the next request opens another. */
+    synchronized void disconnect() {
+        CompletableFuture<NettyConnection> old = shared;
+        shared = null;
+        if (old != null) {
+            old.thenAccept(NettyConnection::close);
         }
     }
 }

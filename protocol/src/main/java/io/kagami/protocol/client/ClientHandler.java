@@ -21,6 +21,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -42,6 +43,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
     private final Node node;
     private final ChannelSecurity security;
     private final Duration requestTimeout;
+    private final Duration fetchTimeout;
     private final Duration idle;
     private final ArrayDeque<InFlight> inFlight = new ArrayDeque<>();
     private final CompletableFuture<ConnectionClosed> closed = new CompletableFuture<>();
@@ -50,6 +52,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
     private ScheduledFuture<?> tick;
     private String reason;
     private Throwable cause;
+    private volatile boolean released;
     private boolean versionsReceived;
     /** Whether the peer has responded to a request after the connection setup. */
     private boolean served;
@@ -64,12 +67,12 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
 
     private record Held(InFlight entry, Parts parts) {}
 
-    /** @param idle closes itself after so long without a request; zero or less: never */
-    ClientHandler(Node node, ChannelSecurity security, Duration requestTimeout, Duration idle) {
+    ClientHandler(Node node, ChannelSecurity security, ClientOptions options) {
         this.security = security;
         this.node = node;
-        this.requestTimeout = requestTimeout;
-        this.idle = idle;
+        this.requestTimeout = options.requestTimeout();
+        this.fetchTimeout = options.fetchTimeout();
+        this.idle = options.idle();
     }
 
     CompletableFuture<ConnectionClosed> closed() {
@@ -83,7 +86,8 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
-        long periodMs = Math.max(TICK_MS_MIN, Math.min(TICK_MS_MAX, requestTimeout.toMillis() / 10));
+        long shortestMs = Math.min(requestTimeout.toMillis(), fetchTimeout.toMillis());
+        long periodMs = Math.max(TICK_MS_MIN, Math.min(TICK_MS_MAX, shortestMs / 10));
         tick = ctx.executor().scheduleAtFixedRate(this::checkTimeouts, periodMs, periodMs, TimeUnit.MILLISECONDS);
         ctx.fireChannelActive();
     }
@@ -116,6 +120,10 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
                 });
     }
 
+    private Duration timeout(short apiKey) {
+        return apiKey == ApiMessageType.FETCH.apiKey() ? fetchTimeout : requestTimeout;
+    }
+
     private static boolean isSasl(short apiKey) {
         return apiKey == ApiMessageType.SASL_HANDSHAKE.apiKey() || apiKey == ApiMessageType.SASL_AUTHENTICATE.apiKey();
     }
@@ -123,8 +131,12 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
     /** From any thread; takes over the parts. */
     CompletableFuture<Reply> send(Parts parts, short apiKey, short version, int correlationId) {
         CompletableFuture<Reply> future = new CompletableFuture<>();
-        InFlight entry =
-                new InFlight(correlationId, apiKey, version, System.nanoTime() + requestTimeout.toNanos(), future);
+        InFlight entry = new InFlight(
+                correlationId,
+                apiKey,
+                version,
+                System.nanoTime() + timeout(apiKey).toNanos(),
+                future);
         if (channel.eventLoop().inEventLoop()) {
             write(entry, parts);
             return future;
@@ -216,16 +228,26 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
         }
         short version = entry.version();
         if (NettyConnection.isApiVersions(key) && refused(frame)) {
-            // whatever version was asked for, a refusal comes in version 0
-            version = 0;
+            return new FrameReply(readRefusal(frame, in), (short) 0, frame, size);
         }
+        return new FrameReply(readBody(frame, in, key, version), version, frame, size);
+    }
+
+    /** Trailing bytes are ignored, as in Kafka's Java client. */
+    private static ApiMessage readBody(ByteBuf frame, ByteBufReadable in, short key, short version) {
         FrameCheck.response(frame, key, version);
         ApiMessage body = Messages.newResponse(key);
         body.read(in, version);
-        if (in.remaining() > 0) {
-            throw new MalformedFrame(in.remaining() + " bytes are left over");
+        return body;
+    }
+
+    /** UNSUPPORTED_VERSION for ApiVersions should come in version 0. From a peer that encodes it otherwise, only the error code is used. */
+    private static ApiMessage readRefusal(ByteBuf frame, ByteBufReadable in) {
+        try {
+            return readBody(frame, in, ApiMessageType.API_VERSIONS.apiKey(), (short) 0);
+        } catch (MalformedFrame otherEncoding) {
+            return new ApiVersionsResponseData().setErrorCode(Errors.UNSUPPORTED_VERSION.code());
         }
-        return new FrameReply(body, version, frame, size);
     }
 
     private static boolean refused(ByteBuf frame) {
@@ -237,16 +259,28 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
         InFlight first = inFlight.peek();
         if (first != null && System.nanoTime() - first.deadlineNanos() >= 0) {
             close(
-                    "no answer to " + Messages.nameOf(first.apiKey()) + " within " + requestTimeout.toMillis()
-                            + " ms: timed out; " + ConnectionFaults.TIMEOUT_REMEDY,
+                    "no answer to " + Messages.nameOf(first.apiKey()) + " within "
+                            + timeout(first.apiKey()).toMillis() + " ms: timed out; " + ConnectionFaults.TIMEOUT_REMEDY,
                     null);
         } else if (!held.isEmpty()) {
             if (System.nanoTime() - held.peek().entry().deadlineNanos() >= 0) {
                 close("SASL re-authentication timed out after " + requestTimeout.toMillis() + " ms", null);
             }
         } else if (first == null && idle.toMillis() > 0 && System.nanoTime() - lastUseNanos >= idle.toNanos()) {
-            close("not used for " + idle.toMillis() + " ms", null);
+            release("not used for " + idle.toMillis() + " ms");
         }
+    }
+
+    /** Closes a connection that is no longer needed. From any thread. */
+    void release(String why) {
+        if (channel.isActive()) {
+            released = true;
+        }
+        close(why, null);
+    }
+
+    boolean released() {
+        return released;
     }
 
     /** From any thread; the first reason wins. */

@@ -16,6 +16,7 @@ import java.util.List;
  * @param idle a connection on which nothing is asked for so long is closed; zero or less: never
  * @param advertised which of the addresses that the cluster tells are connected to
  * @param security TLS and SASL
+ * @param fetchTimeout replaces {@code requestTimeout} for Fetch requests
  */
 public record ClientOptions(
         List<String> bootstrapServers,
@@ -26,7 +27,8 @@ public record ClientOptions(
         int frameBytesMax,
         Duration idle,
         AdvertisedHosts advertised,
-        ClientSecurity security) {
+        ClientSecurity security,
+        Duration fetchTimeout) {
     /** For plaintext connections. */
     public ClientOptions(
             List<String> bootstrapServers,
@@ -46,7 +48,8 @@ public record ClientOptions(
                 frameBytesMax,
                 idle,
                 advertised,
-                ClientSecurity.PLAINTEXT);
+                ClientSecurity.PLAINTEXT,
+                requestTimeout);
     }
 
     /** Of a cluster that is trusted; its connections stay open. */
@@ -78,6 +81,7 @@ public record ClientOptions(
                 frameBytesMax,
                 idle,
                 advertised,
-                other);
+                other,
+                fetchTimeout);
     }
 }

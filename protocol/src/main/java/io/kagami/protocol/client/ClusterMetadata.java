@@ -10,8 +10,18 @@ import org.apache.kafka.common.Uuid;
  *
  * @param clusterId null when the broker sends none
  * @param controllerId -1 when unknown
+ * @param reliableEpochs false before Metadata version 9, whose leader epochs are stale during a reassignment
  */
-public record ClusterMetadata(String clusterId, int controllerId, Map<Integer, Node> nodes, Map<String, Topic> topics) {
+public record ClusterMetadata(
+        String clusterId,
+        int controllerId,
+        Map<Integer, Node> nodes,
+        Map<String, Topic> topics,
+        boolean reliableEpochs) {
+    public ClusterMetadata(String clusterId, int controllerId, Map<Integer, Node> nodes, Map<String, Topic> topics) {
+        this(clusterId, controllerId, nodes, topics, true);
+    }
+
     /** @param topicId {@link Uuid#ZERO_UUID} when the broker has no ids */
     public record Topic(String name, Uuid topicId, boolean internal, short errorCode, List<PartitionInfo> partitions) {}
 

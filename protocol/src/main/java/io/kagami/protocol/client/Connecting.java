@@ -10,23 +10,32 @@ import io.kagami.protocol.security.SecurityFault;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
-import java.util.Arrays;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/** One attempt to get a {@link NettyConnection}: DNS, TCP, TLS, ApiVersions and SASL, all within the connect timeout. */
+/**
+ * Sets up one {@link NettyConnection}: DNS, TCP, TLS, ApiVersions and SASL, all within the connect timeout. If an address of the host fails or is slow, the
+ * next one is tried alongside it, and the first to respond to ApiVersions is used. After name resolution, everything runs on one event loop.
+ */
 final class Connecting {
     /**
      * Served by every broker since 2.4 in one round trip; it carries the software name. Later versions add only what is of no use
@@ -38,11 +47,18 @@ final class Connecting {
 
     private final ClientOptions options;
     private final Node node;
-    private final EventLoopGroup group;
+    private final EventLoop loop;
+    private final HostAddresses host;
     private final CompletableFuture<NettyConnection> result = new CompletableFuture<>();
 
-    /** Set on the event loop of the attempt under way; read when the attempt times out. */
-    private volatile ClientHandler current;
+    private final Deque<InetAddress> untried = new ArrayDeque<>();
+    private final List<Attempt> pending = new ArrayList<>();
+    private long headStartMs;
+    /** The first failure of an address that accepted the TCP connection. It says more than another address's refusal. */
+    private ConnectionClosed handshakeFailure;
+
+    /** The longest time for which an address is tried before the next one is tried too. */
+    private static final long HEAD_START_MS_MAX = 1_000;
 
     /** One being received, one being appended, one waiting for that. */
     private static final int FRAMES_REUSED = 3;
@@ -55,16 +71,31 @@ final class Connecting {
     private volatile String step = "loading the security configuration";
     private volatile ChannelSecurity security;
 
-    Connecting(ClientOptions options, Node node, EventLoopGroup group) {
+    /** The connection to one address. */
+    private static final class Attempt {
+        private final InetAddress address;
+        private final ClientHandler handler;
+        private final Channel channel;
+        private String step;
+
+        Attempt(InetAddress address, ClientHandler handler, Channel channel) {
+            this.address = address;
+            this.handler = handler;
+            this.channel = channel;
+        }
+    }
+
+    Connecting(ClientOptions options, Node node, EventLoopGroup group, HostAddresses host) {
         this.options = options;
         this.node = node;
-        this.group = group;
+        this.loop = group.next();
+        this.host = host;
     }
 
     CompletableFuture<NettyConnection> start() {
         long timeoutMs = options.connectTimeout().toMillis();
         try {
-            var timer = group.schedule(() -> timedOut(timeoutMs), timeoutMs, TimeUnit.MILLISECONDS);
+            var timer = loop.schedule(() -> timedOut(timeoutMs), timeoutMs, TimeUnit.MILLISECONDS);
             result.whenComplete((connection, error) -> timer.cancel(false));
         } catch (RejectedExecutionException e) {
             fail("this client has been shut down", e);
@@ -72,13 +103,16 @@ final class Connecting {
         }
         // resolving may block for seconds, so it does not happen on an event loop
         CompletableFuture.supplyAsync(this::resolve, BLOCKING)
-                .whenComplete((addresses, error) -> {
-                    if (error != null) {
-                        fail(ConnectionFaults.ofSocket(node, error), error);
-                    } else {
-                        tryAllowed(addresses);
-                    }
-                })
+                .handleAsync(
+                        (addresses, error) -> {
+                            if (error != null) {
+                                fail(ConnectionFaults.ofSocket(node, error), error);
+                            } else {
+                                tryAllowed(addresses);
+                            }
+                            return null;
+                        },
+                        loop)
                 .exceptionally(bug -> {
                     fail("connecting failed: " + Causes.rootMessage(bug), bug);
                     return null;
@@ -86,36 +120,55 @@ final class Connecting {
         return result;
     }
 
-    private InetAddress[] resolve() {
+    private List<InetAddress> resolve() {
         security = options.security().prepare();
         step = "resolving the name";
         try {
-            return InetAddress.getAllByName(node.host());
+            return host.resolve(node.host());
         } catch (UnknownHostException e) {
             throw new java.io.UncheckedIOException(e);
         }
     }
 
-    private void tryAllowed(InetAddress[] addresses) {
-        InetAddress[] allowed = Arrays.stream(addresses)
+    private void tryAllowed(List<InetAddress> addresses) {
+        addresses.stream()
                 .filter(address -> options.advertised().refusal(node, address) == null)
-                .toArray(InetAddress[]::new);
-        if (allowed.length > 0) {
-            tryAddress(allowed, 0);
-        } else {
-            String why = options.advertised().refusal(node, addresses[0]);
-            result.completeExceptionally(closed("the source names this address, and " + why, null));
-        }
-    }
-
-    private void tryAddress(InetAddress[] addresses, int at) {
-        if (result.isDone()) {
+                .forEach(untried::add);
+        if (untried.isEmpty()) {
+            fail("the source names this address, and " + options.advertised().refusal(node, addresses.get(0)), null);
             return;
         }
-        step = "connecting to " + addresses[at].getHostAddress() + " port " + node.port();
-        ClientHandler handler = new ClientHandler(node, security, options.requestTimeout(), options.idle());
+        headStartMs = Math.min(HEAD_START_MS_MAX, options.connectTimeout().toMillis() / untried.size());
+        tryNextAddress();
+    }
+
+    private void tryNextAddress() {
+        if (result.isDone() || untried.isEmpty()) {
+            return;
+        }
+        InetAddress address = untried.remove();
+        if (!untried.isEmpty()) {
+            loop.schedule(this::tryNextAddress, headStartMs, TimeUnit.MILLISECONDS);
+        }
+        ClientHandler handler = new ClientHandler(node, security, options);
+        ChannelFuture connecting = bootstrap(handler).connect(new InetSocketAddress(address, node.port()));
+        Attempt attempt = new Attempt(address, handler, connecting.channel());
+        attempt.step = "connecting to " + address.getHostAddress() + " port " + node.port();
+        pending.add(attempt);
+        connecting.addListener(done -> {
+            if (done.isSuccess()) {
+                connected(attempt);
+            } else {
+                // Netty notifies on another thread if the socket could not be created.
+                loop.execute(() ->
+                        addressFailed(attempt, closed(ConnectionFaults.ofSocket(node, done.cause()), done.cause())));
+            }
+        });
+    }
+
+    private Bootstrap bootstrap(ClientHandler handler) {
         Bootstrap bootstrap = new Bootstrap()
-                .group(group)
+                .group(loop)
                 .channel(Transports.clientChannel())
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true)
@@ -142,98 +195,134 @@ final class Connecting {
         if (options.receiveBufferBytes() > 0) {
             bootstrap.option(ChannelOption.SO_RCVBUF, options.receiveBufferBytes());
         }
-        bootstrap.connect(new InetSocketAddress(addresses[at], node.port())).addListener(done -> {
-            if (done.isSuccess()) {
-                connected(handler, ((io.netty.channel.ChannelFuture) done).channel());
-            } else if (at + 1 < addresses.length) {
-                tryAddress(addresses, at + 1);
-            } else {
-                fail(ConnectionFaults.ofSocket(node, done.cause()), done.cause());
-            }
-        });
+        return bootstrap;
     }
 
-    private void connected(ClientHandler handler, Channel channel) {
-        current = handler;
-        if (result.isDone()) {
-            handler.close("connected too late", null);
-            return;
-        }
+    private void connected(Attempt attempt) {
         if (!security.usesTls()) {
-            askVersions(handler, channel, FIRST_VERSION);
+            askVersions(attempt, FIRST_VERSION);
             return;
         }
-        step = "waiting for the TLS handshake, which needs a listener with this security.protocol";
-        channel.pipeline().get(SslHandler.class).handshakeFuture().addListener(handshake -> {
+        attempt.step = "waiting for the TLS handshake, which needs a listener with this security.protocol";
+        attempt.channel.pipeline().get(SslHandler.class).handshakeFuture().addListener(handshake -> {
             if (handshake.isSuccess()) {
-                askVersions(handler, channel, FIRST_VERSION);
+                askVersions(attempt, FIRST_VERSION);
             } else {
-                fail(ConnectionFaults.ofTls(node, handshake.cause()), handshake.cause());
+                handshakeFailed(attempt, closed(ConnectionFaults.ofTls(node, handshake.cause()), handshake.cause()));
             }
         });
     }
 
-    private void askVersions(ClientHandler handler, Channel channel, short version) {
-        step = "waiting for the ApiVersions answer";
+    private void askVersions(Attempt attempt, short version) {
+        requestVersions(attempt, version, response -> onVersions(attempt, version, response));
+    }
+
+    private void requestVersions(Attempt attempt, short version, Consumer<ApiVersionsResponseData> then) {
+        attempt.step = "waiting for the ApiVersions answer";
         ApiVersionsRequestData request = new ApiVersionsRequestData();
         if (version >= FIRST_VERSION) {
             request.setClientSoftwareName(ApiVersionsAnswer.KAGAMI).setClientSoftwareVersion(SOFTWARE_VERSION);
         }
-        handler.sendHandshake(options.clientId(), request, version).whenComplete((reply, error) -> {
+        attempt.handler.sendHandshake(options.clientId(), request, version).whenComplete((reply, error) -> {
             if (error != null) {
                 // No request of the caller was sent, so this is not an AnswerLost.
-                result.completeExceptionally(new ConnectionClosed(error.getMessage(), error.getCause()));
+                handshakeFailed(attempt, new ConnectionClosed(error.getMessage(), error.getCause()));
                 return;
             }
             try (reply) {
-                answered(handler, channel, version, (ApiVersionsResponseData) reply.body());
+                if (pending.contains(attempt)) {
+                    then.accept((ApiVersionsResponseData) reply.body());
+                }
             }
         });
     }
 
-    private void answered(ClientHandler handler, Channel channel, short version, ApiVersionsResponseData answer) {
-        Errors error = Errors.forCode(answer.errorCode());
+    private void onVersions(Attempt attempt, short version, ApiVersionsResponseData response) {
+        Errors error = Errors.forCode(response.errorCode());
         if (error == Errors.UNSUPPORTED_VERSION && version > 0) {
-            ApiVersionsResponseData.ApiVersion range = answer.apiKeys().find(ApiTable.API_VERSIONS);
+            ApiVersionsResponseData.ApiVersion range = response.apiKeys().find(ApiTable.API_VERSIONS);
             int lower = range == null ? 0 : Math.min(range.maxVersion(), version - 1);
-            askVersions(handler, channel, (short) Math.max(0, lower));
+            askVersions(attempt, (short) Math.max(0, lower));
         } else if (error != Errors.NONE) {
-            handler.close("ApiVersions was answered with " + error + ": " + error.message(), null);
-            handler.closed().thenAccept(result::completeExceptionally);
+            handshakeFailed(attempt, closed("ApiVersions was answered with " + error + ": " + error.message(), null));
         } else {
-            authenticate(handler, channel, ApiRanges.of(answer));
+            host.responded(attempt.address);
+            pending.remove(attempt);
+            abandonAttempts();
+            pending.add(attempt);
+            authenticate(attempt, response);
         }
     }
 
-    private void authenticate(ClientHandler handler, Channel channel, ApiRanges ranges) {
-        step = "authenticating with SASL, which includes any token server or KDC";
+    private void authenticate(Attempt attempt, ApiVersionsResponseData versions) {
+        attempt.step = "authenticating with SASL, which includes any token server or KDC";
+        PeerIdentity peer = PeerIdentity.of(versions);
+        ApiRanges ranges = ApiRanges.of(versions, peer);
         CompletableFuture<Void> authenticated = security.usesSasl()
-                ? handler.authenticate(new SaslAuthenticator(node, security, handler, ranges, options.clientId()))
+                ? attempt.handler.authenticate(
+                        new SaslAuthenticator(node, security, attempt.handler, ranges, options.clientId()))
                 : CompletableFuture.completedFuture(null);
-        authenticated.whenComplete((done, error) -> {
-            if (error != null) {
-                Throwable cause = Causes.of(error);
-                fail(
-                        (cause instanceof SecurityFault ? "" : "SASL authentication did not complete: ")
-                                + cause.getMessage(),
-                        cause);
-            } else if (!result.complete(new NettyConnection(node, options, channel, handler, ranges))) {
-                handler.close("connected too late", null);
-            }
-        });
+        authenticated.whenCompleteAsync(
+                (done, error) -> {
+                    if (error != null) {
+                        Throwable cause = Causes.of(error);
+                        fail(
+                                (cause instanceof SecurityFault ? "" : "SASL authentication did not complete: ")
+                                        + cause.getMessage(),
+                                cause);
+                    } else if (peer == PeerIdentity.UNDECIDED) {
+                        // Kafka accepts only one ApiVersions request before authentication.
+                        requestVersions(
+                                attempt,
+                                (short) 0,
+                                anonymous ->
+                                        finish(attempt, ApiRanges.of(versions, PeerIdentity.ofAnonymous(anonymous))));
+                    } else {
+                        finish(attempt, ranges);
+                    }
+                },
+                loop);
+    }
+
+    private void finish(Attempt attempt, ApiRanges ranges) {
+        if (!result.complete(new NettyConnection(node, options, attempt.channel, attempt.handler, ranges))) {
+            attempt.handler.close("connected too late", null);
+        }
+    }
+
+    private void handshakeFailed(Attempt attempt, ConnectionClosed failure) {
+        if (handshakeFailure == null && pending.contains(attempt)) {
+            handshakeFailure = failure;
+        }
+        addressFailed(attempt, failure);
+        attempt.channel.close();
+    }
+
+    private void addressFailed(Attempt attempt, ConnectionClosed failure) {
+        if (pending.remove(attempt) && pending.isEmpty() && untried.isEmpty()) {
+            result.completeExceptionally(handshakeFailure == null ? failure : handshakeFailure);
+        }
+        tryNextAddress();
+    }
+
+    private void abandonAttempts() {
+        List<Attempt> abandoned = List.copyOf(pending);
+        untried.clear();
+        pending.clear();
+        abandoned.forEach(attempt -> attempt.channel.close());
     }
 
     private void timedOut(long timeoutMs) {
         fail(
-                "timed out, no connection within " + timeoutMs + " ms (" + step + "); "
-                        + ConnectionFaults.TIMEOUT_REMEDY,
+                "timed out, no connection within " + timeoutMs + " ms ("
+                        + (pending.isEmpty() ? step : pending.get(0).step) + "); " + ConnectionFaults.TIMEOUT_REMEDY
+                        + (handshakeFailure == null ? "" : "; at another address: " + handshakeFailure.getMessage()),
                 null);
     }
 
     private void fail(String why, Throwable error) {
-        ClientHandler handler = current;
-        if (result.completeExceptionally(closed(why, Causes.of(error))) && handler != null) {
-            handler.close(why, null);
+        if (result.completeExceptionally(closed(why, Causes.of(error)))) {
+            abandonAttempts();
         }
     }
 

@@ -22,8 +22,9 @@ final class MetadataExchange {
     private static final short NO_CREATE_FROM = 4;
 
     private static final short NONE_IS_EMPTY_FROM = 1;
+    private static final short RELIABLE_EPOCHS_FROM = 9;
 
-    // A source is not trusted: what no real cluster has is refused.
+    // A source is not trusted: these bound the memory that one response takes.
     private static final int BROKERS_MAX = 1_000;
     private static final int PARTITIONS_MAX = 200_000;
 
@@ -46,8 +47,8 @@ final class MetadataExchange {
         return request.setTopics(names);
     }
 
-    /** @throws RuntimeException when the answer is an error or larger than any real cluster */
-    static ClusterMetadata read(MetadataResponseData answer, Collection<String> topics) {
+    /** @throws RuntimeException when the answer is an error or too large */
+    static ClusterMetadata read(MetadataResponseData answer, Collection<String> topics, int version) {
         Errors error = Errors.forCode(answer.errorCode());
         if (error != Errors.NONE) {
             throw error.exception();
@@ -65,15 +66,22 @@ final class MetadataExchange {
         Map<String, Topic> found = new LinkedHashMap<>();
         int partitions = 0;
         for (MetadataResponseData.MetadataResponseTopic topic : answer.topics()) {
+            if (topic.name() == null || (wanted != null && !wanted.contains(topic.name()))) {
+                continue;
+            }
             partitions += topic.partitions().size();
             if (partitions > PARTITIONS_MAX) {
-                throw new IllegalStateException("Metadata lists more than " + PARTITIONS_MAX + " partitions");
+                String reason = "Metadata lists more than " + PARTITIONS_MAX + " partitions";
+                throw wanted == null ? new UnusableListing(reason) : new IllegalStateException(reason);
             }
-            if (topic.name() != null && (wanted == null || wanted.contains(topic.name()))) {
-                found.put(topic.name(), topic(topic));
-            }
+            found.put(topic.name(), topic(topic));
         }
-        return new ClusterMetadata(answer.clusterId(), answer.controllerId(), Map.copyOf(nodes), Map.copyOf(found));
+        return new ClusterMetadata(
+                answer.clusterId(),
+                answer.controllerId(),
+                Map.copyOf(nodes),
+                Map.copyOf(found),
+                version >= RELIABLE_EPOCHS_FROM);
     }
 
     private static Topic topic(MetadataResponseData.MetadataResponseTopic topic) {

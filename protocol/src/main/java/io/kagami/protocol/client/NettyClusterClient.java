@@ -1,6 +1,7 @@
 package io.kagami.protocol.client;
 
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.codec.MalformedFrame;
 import io.netty.channel.EventLoopGroup;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -14,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import org.apache.kafka.common.errors.RebootstrapRequiredException;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -51,14 +53,39 @@ public final class NettyClusterClient implements ClusterClient {
     @Override
     public CompletableFuture<ClusterMetadata> metadata(Collection<String> topics) {
         List<String> names = topics == null ? null : List.copyOf(topics);
-        return onAny(connection -> metadata(connection, names), true);
+        Function<NettyConnection, CompletableFuture<ClusterMetadata>> call = connection -> metadata(connection, names)
+                .exceptionallyCompose(
+                        error -> CompletableFuture.failedFuture(onMetadataError(Causes.of(error), names)));
+        return onAny(call, true)
+                .exceptionallyCompose(error -> Causes.of(error) instanceof RebootstrapRequiredException
+                        ? onAny(call, true)
+                        : CompletableFuture.failedFuture(error));
+    }
+
+    /** Returns the error to report. */
+    private Throwable onMetadataError(Throwable error, List<String> topics) {
+        if (error instanceof RebootstrapRequiredException) {
+            rebootstrap();
+        }
+        return topics == null && error.getCause() instanceof MalformedFrame
+                ? new UnusableListing(error.getMessage())
+                : error;
+    }
+
+    /** Closes every connection and forgets all brokers but the bootstrap servers (KIP-1102). */
+    private synchronized void rebootstrap() {
+        List<BrokerLine> learned = List.copyOf(brokers.values());
+        brokers.clear();
+        learned.forEach(BrokerLine::close);
+        bootstrap.forEach(BrokerLine::disconnect);
+        handedOut.forEach(NettyConnection::close);
     }
 
     private CompletableFuture<ClusterMetadata> metadata(NettyConnection connection, List<String> topics) {
         int version = connection.version(MetadataExchange.KEY).orElse(0);
         return connection.send(MetadataExchange.request(topics, version)).thenApply(reply -> {
             try (reply) {
-                ClusterMetadata metadata = MetadataExchange.read((MetadataResponseData) reply.body(), topics);
+                ClusterMetadata metadata = MetadataExchange.read((MetadataResponseData) reply.body(), topics, version);
                 learn(metadata.nodes().values());
                 forgetOthers(metadata.nodes().keySet());
                 lastMetadata = metadata;

@@ -41,7 +41,7 @@ public final class NettyConnection implements Connection {
      * ConnectionClosed} that names the peer and the reason.
      */
     public static CompletableFuture<NettyConnection> connect(ClientOptions options, Node node, EventLoopGroup group) {
-        return new Connecting(options, node, group).start();
+        return new Connecting(options, node, group, new HostAddresses()).start();
     }
 
     @Override
@@ -102,7 +102,12 @@ public final class NettyConnection implements Connection {
 
     @Override
     public void close() {
-        handler.close("closed by this side", null);
+        handler.release("closed by this side");
+    }
+
+    /** Whether this side closed the connection while it was healthy. */
+    boolean released() {
+        return handler.released();
     }
 
     @Override

@@ -248,9 +248,9 @@ class NettyClusterClientTest {
             }
         }
         MetadataResponseData answer = metadata(new Node(1, "h", 1), new Node(2, "", 9092), new Node(3, "h", 0));
-        assertThat(MetadataExchange.read(answer, null).nodes()).containsOnlyKeys(1);
-        assertThat(MetadataExchange.read(answer, List.of("other")).topics()).isEmpty();
-        assertThat(MetadataExchange.read(answer, List.of("t")).topics()).containsOnlyKeys("t");
+        assertThat(MetadataExchange.read(answer, null, 13).nodes()).containsOnlyKeys(1);
+        assertThat(MetadataExchange.read(answer, List.of("other"), 13).topics()).isEmpty();
+        assertThat(MetadataExchange.read(answer, List.of("t"), 13).topics()).containsOnlyKeys("t");
     }
 
     @Test

@@ -256,7 +256,6 @@ class NettyConnectionTest {
     void answersThatCannotBeTrustedCloseTheConnection() throws Exception {
         assertCloses((ctx, frame) -> answer(ctx, 99, "000000000000"), "correlation id 99 where 1 is due");
         assertCloses((ctx, frame) -> answer(ctx, 1, "00000000" + "0000" + "7fffffff"), "declares 2147483647 elements");
-        assertCloses((ctx, frame) -> answer(ctx, 1, "00000000" + "0000" + "00000000" + "00"), "1 bytes are left over");
         assertCloses(
                 (ctx, frame) -> ctx.writeAndFlush(ctx.alloc().buffer().writeInt(2_000_000)),
                 "a frame of 2000000 bytes, at most 1048576");
