@@ -3,33 +3,20 @@ package io.kagami.mirror;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
-import io.kagami.mirror.SourceCluster.Leader;
 import io.kagami.mirror.core.SameRecords;
 import io.kagami.mirror.core.TailSearch.Verdict;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.records.RecordSlices;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
-import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
-import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
-import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Compares single batches of a local log with what the source's leader has at their offsets, a few at a time. Loop only. */
 final class BatchProbe {
     private static final int AT_ONCE = 64;
-    /** Requests for topics without an id go by name. */
-    private static final int BY_NAME = 12;
-
-    private static final int NO_SESSION = -1;
     /** A hole counts only when it is shown again: a base offset that was damaged on the way looks the same, and no checksum covers it. */
     private static final int LOOKS = 2;
 
@@ -43,8 +30,12 @@ final class BatchProbe {
         /** The batch [base, next) was compared. */
         record Compared(long base, long next, Verdict verdict) implements Outcome {}
 
-        /** The source's log does not reach there: other questions tell which log ends, or starts, where. */
-        record Beyond() implements Outcome {}
+        /**
+         * The source does not serve the batch [base, next).
+         *
+         * @param outOfRange it lies outside the source's log, not merely above the high watermark
+         */
+        record Beyond(long base, long next, boolean outOfRange) implements Outcome {}
 
         /** No batch lies below the offset. */
         record None() implements Outcome {}
@@ -78,79 +69,40 @@ final class BatchProbe {
     private void read(MirrorPartition id, long below, Consumer<Outcome> then) {
         source.onLoop(
                 mirror.local().lastBatch(id, below),
-                found -> ask(id, found, 1, then),
+                found -> found.ifPresentOrElse(ours -> ask(id, ours, 1, then), () -> then.accept(new Outcome.None())),
                 failure -> then.accept(
                         new Outcome.NoAnswer("the local log cannot be read: " + SourceCluster.text(failure))));
     }
 
-    private void ask(MirrorPartition id, Optional<ByteBuffer> found, int look, Consumer<Outcome> then) {
-        if (found.isEmpty()) {
-            then.accept(new Outcome.None());
-            return;
-        }
-        ByteBuffer ours = found.get();
-        Leader leader = source.leader(id.topic(), id.partition());
-        if (leader.node() < 0) {
-            then.accept(new Outcome.NoAnswer("it has no leader"));
-            return;
-        }
-        Uuid topicId = source.topicId(id.topic());
-        long last = BatchHeader.lastOffset(ours, ours.position());
-        FetchTopic topic = new FetchTopic()
-                .setTopic(id.topic())
-                .setTopicId(topicId)
-                .setPartitions(List.of(new FetchPartition()
-                        .setPartition(id.partition())
-                        .setFetchOffset(last)
-                        .setCurrentLeaderEpoch(leader.epoch())
-                        .setPartitionMaxBytes(1))); // the first batch comes whole all the same
-        FetchRequestData request = new FetchRequestData()
-                .setMaxWaitMs(0)
-                .setMinBytes(0)
-                .setMaxBytes(1)
-                .setSessionEpoch(NO_SESSION)
-                .setTopics(List.of(topic));
-        source.send(
-                leader.node(),
-                request,
-                topicId.equals(Uuid.ZERO_UUID) ? BY_NAME : Short.MAX_VALUE,
-                reply -> {
-                    Outcome outcome = judge(ours, reply);
-                    boolean hole = outcome instanceof Outcome.Compared at && at.verdict() == Verdict.UNKNOWN;
-                    if (hole && look < LOOKS) {
-                        ask(id, found, look + 1, then);
-                    } else {
-                        then.accept(outcome);
-                    }
-                },
-                failure -> then.accept(new Outcome.NoAnswer(SourceCluster.text(failure))));
-    }
-
-    private static Outcome judge(ByteBuffer ours, Reply reply) {
-        try (reply) {
-            FetchResponseData body = (FetchResponseData) reply.body();
-            Errors error = Errors.forCode(body.errorCode());
-            PartitionData data = error != Errors.NONE || body.responses().isEmpty()
-                    ? null
-                    : body.responses().get(0).partitions().get(0);
-            error = data == null ? error : Errors.forCode(data.errorCode());
-            if (error == Errors.OFFSET_OUT_OF_RANGE) {
-                return new Outcome.Beyond();
-            }
-            if (error != Errors.NONE || data == null) {
-                return new Outcome.NoAnswer("Fetch: " + error.name());
-            }
+    private void ask(MirrorPartition id, ByteBuffer ours, int look, Consumer<Outcome> then) {
+        long base = BatchHeader.baseOffset(ours, ours.position());
+        long next = BatchHeader.lastOffset(ours, ours.position()) + 1;
+        Consumer<String> failed = reason -> then.accept(new Outcome.NoAnswer(reason));
+        Consumer<PartitionData> beyond = data -> then.accept(new Outcome.Beyond(base, next, isOutOfRange(data)));
+        Consumer<PartitionData> compare = data -> {
             ByteBuffer batches = RecordSlices.of(data);
             Walk walk = BatchWalker.walk(batches, true);
-            if (walk.batches() == 0) {
-                return walk.fault() == null
-                        ? new Outcome.Beyond()
-                        : new Outcome.NoAnswer("bad data from the source: " + walk.fault());
+            if (isOutOfRange(data)) {
+                beyond.accept(data);
+            } else if (!batches.hasRemaining()) {
+                // A log that ends at this offset looks like a lagging high watermark. The next offset tells them apart.
+                source.probes().read(id, next, ours.remaining(), beyond, failed);
+            } else if (walk.batches() == 0) {
+                failed.accept(
+                        "bad data from the source: " + (walk.fault() == null ? "an incomplete batch" : walk.fault()));
+            } else {
+                Verdict verdict = SameRecords.judge(ours, batches.slice(batches.position(), walk.validBytes()));
+                if (verdict == Verdict.UNKNOWN && look < LOOKS) {
+                    ask(id, ours, look + 1, then);
+                } else {
+                    then.accept(new Outcome.Compared(base, next, verdict));
+                }
             }
-            Verdict verdict = SameRecords.judge(ours, batches.slice(batches.position(), walk.validBytes()));
-            int at = ours.position();
-            return new Outcome.Compared(
-                    BatchHeader.baseOffset(ours, at), BatchHeader.lastOffset(ours, at) + 1, verdict);
-        }
+        };
+        source.probes().read(id, next - 1, ours.remaining(), compare, failed);
+    }
+
+    private static boolean isOutOfRange(PartitionData data) {
+        return data.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code();
     }
 }

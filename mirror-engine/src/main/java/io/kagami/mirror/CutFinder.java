@@ -34,6 +34,14 @@ final class CutFinder {
         record Refused(String text) implements Found {}
     }
 
+    /** @param epochsCompared whether the source has confirmed by leader epochs that its log covers the searched range */
+    private record Search(
+            MirrorPartition id,
+            CutSearch.Local local,
+            long sourceStart,
+            boolean epochsCompared,
+            Consumer<Found> then) {}
+
     CutFinder(MirrorContext mirror, SourceCluster source, Questions questions, BatchProbe probe) {
         this.mirror = mirror;
         this.source = source;
@@ -65,6 +73,10 @@ final class CutFinder {
             then.accept(new Found.Refused(answer.text()));
         } else if (!answer.ok()) {
             then.accept(new Found.NoAnswer(answer.text()));
+        } else if (step instanceof Step.Ask ask && answer.epochEnd() == null) {
+            search(
+                    new Search(id, local, answer.sourceStart(), false, then),
+                    TailSearch.begin(local.start(), ask.cut()));
         } else if (step instanceof Step.Ask ask) {
             Step next = CutSearch.next(local, ask, answer.epochEnd());
             if (next instanceof Step.Cut cut) {
@@ -80,26 +92,45 @@ final class CutFinder {
     /** What the epochs say is common is believed when the records are the same, too. */
     private void compare(
             MirrorPartition id, CutSearch.Local local, long common, long sourceStart, Consumer<Found> then) {
-        search(id, local, TailSearch.begin(local.start(), common), sourceStart, then);
+        search(new Search(id, local, sourceStart, true, then), TailSearch.begin(local.start(), common));
     }
 
-    private void search(
-            MirrorPartition id, CutSearch.Local local, TailSearch.Step step, long sourceStart, Consumer<Found> then) {
+    private void search(Search search, TailSearch.Step step) {
         if (step instanceof TailSearch.Step.Common same) {
-            cut(id, local, same.offset(), sourceStart, then);
+            cut(search.id(), search.local(), same.offset(), search.sourceStart(), search.then());
             return;
         }
         TailSearch.Step.Compare asked = (TailSearch.Step.Compare) step;
-        probe.compare(id, asked.below(), outcome -> {
+        probe.compare(search.id(), asked.below(), outcome -> {
             if (outcome instanceof Outcome.NoAnswer no) {
-                then.accept(new Found.NoAnswer(no.text()));
+                search.then().accept(new Found.NoAnswer(no.text()));
+            } else if (outcome instanceof Outcome.Compared at) {
+                search(search, TailSearch.next(asked, at.base(), at.next(), at.verdict()));
+            } else if (outcome instanceof Outcome.Beyond beyond && !search.epochsCompared()) {
+                onAbsent(search, asked, beyond);
             } else {
-                TailSearch.Step next = outcome instanceof Outcome.Compared at
-                        ? TailSearch.next(asked, at.base(), at.next(), at.verdict())
-                        : TailSearch.none(asked);
-                search(id, local, next, sourceStart, then);
+                search(search, TailSearch.none(asked));
             }
         });
+    }
+
+    /** A batch that is out of range was lost by the source, unless its log start offset has passed the batch by now. */
+    private void onAbsent(Search search, TailSearch.Step.Compare asked, Outcome.Beyond batch) {
+        if (!batch.outOfRange()) {
+            search.then()
+                    .accept(new Found.NoAnswer(
+                            "waiting for the source's high watermark to reach offset " + batch.next()));
+            return;
+        }
+        questions.ask(new Question(search.id().topic(), search.id().partition(), -1, answer -> {
+            if (answer.ok()) {
+                TailSearch.Verdict verdict =
+                        answer.sourceStart() >= batch.next() ? TailSearch.Verdict.UNKNOWN : TailSearch.Verdict.OTHER;
+                search(search, TailSearch.next(asked, batch.base(), batch.next(), verdict));
+            } else {
+                search.then().accept(new Found.NoAnswer(answer.text()));
+            }
+        }));
     }
 
     private void cut(MirrorPartition id, CutSearch.Local local, long common, long sourceStart, Consumer<Found> then) {

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -190,7 +191,13 @@ final class DataPath implements SourceFetcher.Listener {
             }
         }
         BatchRules.Verdict verdict = BatchRules.judge(
-                walk, new BatchRules.Facts(asked.offset(), asked.lastEpoch(), empty, leader.epoch(), at.leaderEpoch()));
+                walk,
+                new BatchRules.Facts(
+                        asked.offset(),
+                        asked.lastEpoch(),
+                        empty,
+                        source.fencingEpoch(leader.epoch()),
+                        at.leaderEpoch()));
         if (verdict instanceof BatchRules.Verdict.Nothing) {
             // the limit cut the first batch; it comes whole when the partition is first in an answer
             from.move(part, asked);
@@ -370,8 +377,18 @@ final class DataPath implements SourceFetcher.Listener {
                         part,
                         Failure.untilResolved("the source refuses READ on topic " + part.id.topic()
                                 + "; add that ACL for the mirror's principal"));
-            default -> events.failed(part, Failure.retryable("the source answered a fetch with " + error.name()));
+            default -> events.failed(part, fetchFailure(error));
         }
+    }
+
+    /** An outage within the source, such as of its remote store, may outlast any number of attempts. */
+    private static Failure fetchFailure(Errors error) {
+        String text = "the source answered a fetch with " + error.name();
+        boolean outage = error == Errors.UNKNOWN_SERVER_ERROR
+                || (error.exception() instanceof RetriableException && error != Errors.CORRUPT_MESSAGE);
+        return outage
+                ? Failure.untilResolved(text + "; see the source broker's log. The fetch is retried until it succeeds")
+                : Failure.retryable(text);
     }
 
     private boolean hinted(MirrorPart part, PartitionData data) {

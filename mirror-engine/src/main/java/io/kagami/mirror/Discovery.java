@@ -14,6 +14,7 @@ import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import io.kagami.protocol.client.UnusableListing;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -61,6 +62,8 @@ final class Discovery {
     private boolean closed;
     private boolean creating;
     private boolean nothingVisible;
+    /** Why the last round saw only named topics although it needed all, or null. */
+    private String listingFailure;
 
     /** What discovery sees and does of the mirror. */
     interface Parts {
@@ -108,7 +111,6 @@ final class Discovery {
         }
         running = true;
         timer.cancel();
-        boolean all = mirror.config().discovery() != null || !missing.isEmpty();
         Consumer<Throwable> failed = failure -> {
             running = false;
             failures++;
@@ -117,12 +119,30 @@ final class Discovery {
                     failures, RETRY_INITIAL_MS, RETRY_MAX_MS, mirror.turns().jitter()));
         };
         List<String> expected = names();
-        if (all) {
-            expected.addAll(mirror.config().includedNames());
-            source.allTopics(expected, this::round, failed);
-        } else {
-            source.metadata(expected, this::round, failed);
+        expected.addAll(mirror.config().includedNames());
+        Consumer<ClusterMetadata> complete = metadata -> {
+            listingFailure = null;
+            round(metadata);
+        };
+        if (!includesPatterns() && missing.isEmpty()) {
+            source.metadata(expected, complete, failed);
+            return;
         }
+        source.allTopics(expected, complete, failure -> {
+            if (failure instanceof UnusableListing) {
+                listingFailure = failure.getMessage();
+                source.metadata(expected, this::round, failed);
+            } else {
+                failed.accept(failure);
+            }
+        });
+    }
+
+    /** In {@code topics.include}, a dot matches any character even in an entry that is a legal topic name. */
+    private boolean includesPatterns() {
+        List<String> entries = mirror.config().filters().getOrDefault(MirrorKey.TOPICS_INCLUDE, List.of());
+        return entries.size() > mirror.config().includedNames().size()
+                || entries.stream().anyMatch(entry -> entry.contains("."));
     }
 
     /** Selections or the interval may be others now. What is excluded is paused at once, also while the source is away. */
@@ -198,6 +218,7 @@ final class Discovery {
         }
         TopicSelector include = mirror.config().discovery();
         nothingVisible = include != null
+                && listingFailure == null
                 && mirror.config().isSecured()
                 && locals.isEmpty()
                 && unreadable.isEmpty()
@@ -309,6 +330,9 @@ final class Discovery {
     List<String> notes() {
         List<String> notes = new ArrayList<>(exclusion.notes());
         notes.addAll(unmirrored.notes());
+        if (listingFailure != null && includesPatterns()) {
+            notes.add("topics.include finds only exact names: " + listingFailure);
+        }
         if (nothingVisible && source.isReachable()) {
             notes.add("topics.include matches no topic at "
                     + String.join(",", mirror.config().bootstrapServers())

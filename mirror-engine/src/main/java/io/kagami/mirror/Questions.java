@@ -3,6 +3,7 @@ package io.kagami.mirror;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.UnsupportedApi;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -41,7 +42,7 @@ final class Questions {
 
     /**
      * @param error null when both answers came
-     * @param epochEnd null when it was not asked for
+     * @param epochEnd null when it was not requested, or the source does not serve OffsetForLeaderEpoch to this client
      */
     record Answer(Errors error, String text, long sourceStart, EpochAnswer epochEnd) {
         boolean ok() {
@@ -104,8 +105,7 @@ final class Questions {
                     .partitions()
                     .add(new ListOffsetsPartition()
                             .setPartitionIndex(q.partition())
-                            .setCurrentLeaderEpoch(
-                                    source.leader(q.topic(), q.partition()).epoch())
+                            .setCurrentLeaderEpoch(source.fencingEpoch(q.topic(), q.partition()))
                             .setTimestamp(EARLIEST));
         }
         ListOffsetsRequestData request =
@@ -154,15 +154,20 @@ final class Questions {
             topic.partitions()
                     .add(new OffsetForLeaderPartition()
                             .setPartition(q.partition())
-                            .setCurrentLeaderEpoch(
-                                    source.leader(q.topic(), q.partition()).epoch())
+                            .setCurrentLeaderEpoch(source.fencingEpoch(q.topic(), q.partition()))
                             .setLeaderEpoch(q.lastEpoch()));
         }
         source.send(
                 node,
                 new OffsetForLeaderEpochRequestData().setReplicaId(-1).setTopics(topics),
                 reply -> onEpochs(questions, starts, reply),
-                failure -> failAll(questions, SourceCluster.text(failure)));
+                failure -> {
+                    if (failure instanceof UnsupportedApi) {
+                        questions.forEach(q -> q.then().accept(new Answer(null, null, starts.get(q), null)));
+                    } else {
+                        failAll(questions, SourceCluster.text(failure));
+                    }
+                });
     }
 
     private void onEpochs(List<Question> questions, Map<Question, Long> starts, Reply reply) {
@@ -175,8 +180,11 @@ final class Questions {
         }
         for (Question q : questions) {
             var answer = answers.getOrDefault(q.topic(), Map.of()).get(q.partition());
-            if (answer == null || answer.errorCode() != 0) {
-                q.then().accept(failed(code(answer, a -> a.errorCode()), "OffsetForLeaderEpoch"));
+            Errors error = code(answer, a -> a.errorCode());
+            if (error == Errors.CLUSTER_AUTHORIZATION_FAILED || error == Errors.UNSUPPORTED_VERSION) {
+                q.then().accept(new Answer(null, null, starts.get(q), null));
+            } else if (error != Errors.NONE) {
+                q.then().accept(failed(error, "OffsetForLeaderEpoch"));
             } else {
                 EpochAnswer end = new EpochAnswer(answer.leaderEpoch(), answer.endOffset());
                 q.then().accept(new Answer(null, null, starts.get(q), end));

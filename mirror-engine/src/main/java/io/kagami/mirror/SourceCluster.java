@@ -1,6 +1,7 @@
 package io.kagami.mirror;
 
 import io.kagami.mirror.MirrorPart.SourceKey;
+import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.AnswerLost;
@@ -11,6 +12,7 @@ import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.UnusableListing;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -35,6 +37,8 @@ import org.slf4j.LoggerFactory;
 final class SourceCluster {
     private static final Logger LOG = LoggerFactory.getLogger(SourceCluster.class);
     private static final long FALLEN_MS = 30_000;
+    /** The last Fetch version in which a leader cannot redirect a consumer to a follower (KIP-392). */
+    private static final int LEADER_ONLY_FETCH = 10;
 
     private final MirrorContext mirror;
     private ClusterClient client;
@@ -43,6 +47,10 @@ final class SourceCluster {
 
     private final SourceFaults faults = new SourceFaults();
 
+    private final ProbeQueue probes;
+
+    private boolean reliableEpochs = true;
+    private boolean redirects;
     private String pinned;
     private String foreign;
     private long unreachableSinceMs = -1;
@@ -69,6 +77,7 @@ final class SourceCluster {
         this.mirror = mirror;
         this.client = client;
         this.pinned = pinned != null ? pinned : mirror.config().expectedClusterId();
+        this.probes = new ProbeQueue(mirror, this);
         this.onForeign = onForeign;
     }
 
@@ -96,7 +105,9 @@ final class SourceCluster {
                 metadata(names, ok, failed);
                 return;
             }
-            unreachable(failure);
+            if (!(failure instanceof UnusableListing)) {
+                unreachable(failure);
+            }
             failed.accept(failure);
         });
     }
@@ -123,11 +134,27 @@ final class SourceCluster {
                                 Map<String, ClusterMetadata.Topic> all = new TreeMap<>(named.topics());
                                 all.putAll(listed.topics());
                                 ok.accept(new ClusterMetadata(
-                                        listed.clusterId(), listed.controllerId(), listed.nodes(), all));
+                                        listed.clusterId(),
+                                        listed.controllerId(),
+                                        listed.nodes(),
+                                        all,
+                                        listed.reliableEpochs()));
                             },
                             failed);
                 },
                 failed);
+    }
+
+    /** Requests the topics that the words of a command can mean. All topics are listed only if a word is a pattern. */
+    void topicsFor(List<String> words, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
+        List<String> names = words.stream()
+                .filter(word -> TopicSelector.plainName(word) && !word.equals(TopicSelector.ALL))
+                .toList();
+        if (names.size() == words.size()) {
+            metadata(names, ok, failed);
+        } else {
+            allTopics(names, ok, failed);
+        }
     }
 
     /** The topics of a response that exist and are not internal. */
@@ -189,6 +216,7 @@ final class SourceCluster {
             failed.accept(new IllegalStateException(foreignText()));
             return;
         }
+        reliableEpochs = answer.reliableEpochs();
         answer.topics().values().forEach(this::learn);
         ok.accept(answer);
     }
@@ -259,6 +287,38 @@ final class SourceCluster {
     Leader leader(String topic, int partition) {
         Topic known = topics.get(topic);
         return known == null ? Leader.NONE : known.leaders().getOrDefault(partition, Leader.NONE);
+    }
+
+    /** The leader epoch to send in requests and to bound batches by: the known one, or -1 if this source's metadata can be stale. */
+    int fencingEpoch(int knownEpoch) {
+        return reliableEpochs ? knownEpoch : -1;
+    }
+
+    int fencingEpoch(String topic, int partition) {
+        return fencingEpoch(leader(topic, partition).epoch());
+    }
+
+    /** A leader named a preferred read replica instead of returning records. Only a leader knows the current end offset, so it is not followed. */
+    void onRedirect() {
+        redirects = true;
+    }
+
+    boolean redirects() {
+        return redirects;
+    }
+
+    int fetchVersionMax() {
+        return redirects ? LEADER_ONLY_FETCH : Short.MAX_VALUE;
+    }
+
+    ProbeQueue probes() {
+        return probes;
+    }
+
+    /** Frees a slot in the broker's fetch session cache. If that fails, the broker evicts the session when it needs the slot. */
+    void closeFetchSession(int node, int sessionId) {
+        // Not continued on the loop, which may have ended by then.
+        client.send(node, FetchRequests.closing(sessionId)).thenAccept(Reply::close);
     }
 
     /** The partition count in the last metadata; 0 if the topic is unknown. */
@@ -414,6 +474,10 @@ final class SourceCluster {
             return "connecting";
         }
         List<String> notes = new ArrayList<>(List.of("connected"));
+        if (redirects) {
+            notes.add("the source names a preferred read replica, so Fetch version " + LEADER_ONLY_FETCH
+                    + " is used to read from its leaders");
+        }
         notes.addAll(faults.brokerNotes(
                 nodes().stream().map(Node::id).collect(Collectors.toSet()),
                 mirror.turns().elapsedMs()));

@@ -7,27 +7,18 @@ import io.kagami.mirror.core.FetchPlan;
 import io.kagami.mirror.core.FetchSession;
 import io.kagami.mirror.core.FetchSession.Plan;
 import io.kagami.mirror.core.FetchSession.Slot;
-import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.codec.MalformedFrame;
-import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
-import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
-import org.apache.kafka.common.message.FetchRequestData.ForgottenTopic;
 import org.apache.kafka.common.message.FetchResponseData;
-import org.apache.kafka.common.message.MetadataRequestData;
-import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,21 +31,16 @@ import org.slf4j.LoggerFactory;
 final class SourceFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(SourceFetcher.class);
     private static final short FETCH = 1;
-    private static final int FETCH_VERSION_MIN = 4;
-    /** From this version on a request may tell the epoch of our last batch, and the source answers when the logs diverge. */
-    private static final int FETCH_LAST_EPOCH = 12;
-    /** From this version on topics go by id. */
-    private static final int FETCH_BY_ID = 13;
-
-    private static final long RECONNECT_INITIAL_MS = 100;
-    private static final long RECONNECT_MAX_MS = 5000;
     private static final int ANSWERS_UNAPPENDED_MAX = 1;
     private static final int THROTTLE_MAX_MS = 60_000;
+    private static final int YIELD_MS = 100;
+    private static final String SOURCE_QUOTA = "slowed down by a quota of the source";
 
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final Listener listener;
     private final int node;
+    private final FetchConnector connector;
     private final ByteRate rate;
     private final FetchSession<SourceKey> session = new FetchSession<>();
     private final Map<SourceKey, MirrorPart> parts = new HashMap<>();
@@ -69,9 +55,8 @@ final class SourceFetcher {
     private SourceKey alone;
 
     private Connection connection;
-    private boolean connecting;
+    private int versionMax;
     private boolean sessionById;
-    private int attempts;
     private boolean inFlight;
     private boolean silent;
     /** Ends the silence. */
@@ -82,8 +67,6 @@ final class SourceFetcher {
     private int unappended;
     private boolean waitingForBudget;
     private boolean pumpPosted;
-    private long lostAtMs;
-    private String trouble;
     private final AnswerSize size = new AnswerSize();
     /** Why less is fetched than there is, or null. */
     private String slowedBy;
@@ -133,6 +116,8 @@ final class SourceFetcher {
         this.source = source;
         this.node = node;
         this.listener = listener;
+        this.connector = new FetchConnector(mirror.turns(), source, node);
+        this.versionMax = source.fetchVersionMax();
         mirror.budget().join();
     }
 
@@ -156,7 +141,7 @@ final class SourceFetcher {
 
     /** Since when and why this broker gives no answers, a sentence; null while it does, and before the first attempt. */
     String trouble() {
-        return trouble;
+        return connector.trouble();
     }
 
     /** Why less is fetched than there is, or null. */
@@ -244,6 +229,10 @@ final class SourceFetcher {
     void close() {
         if (!closed) {
             mirror.budget().leave();
+            connector.close();
+            if (connected() && session.id() != 0) {
+                source.closeFetchSession(node, session.id());
+            }
         }
         closed = true;
         parts.clear();
@@ -263,21 +252,36 @@ final class SourceFetcher {
     }
 
     private void pump() {
-        if (closed || inFlight || silent || connecting || parts.isEmpty() || unappended > ANSWERS_UNAPPENDED_MAX) {
+        if (closed
+                || inFlight
+                || silent
+                || connector.busy()
+                || parts.isEmpty()
+                || unappended > ANSWERS_UNAPPENDED_MAX) {
             return;
         }
         if (connection == null) {
-            connect();
+            connector.connect(this::onConnected, text -> listener.onUnusable(this, text), why -> lost(null, why));
             return;
         }
         if (waitingForBudget) {
             return;
         }
-        int speaks = connection.version(FETCH).orElse(FETCH_VERSION_MIN);
+        if (source.probes().needsQuota(node)) {
+            slowedBy = SOURCE_QUOTA;
+            silentFor(YIELD_MS);
+            return;
+        }
+        if (versionMax != source.fetchVersionMax()) {
+            versionMax = source.fetchVersionMax();
+            session.reset();
+            uncompared.addAll(parts.values());
+        }
+        int speaks = Math.min(versionMax, connection.version(FETCH).orElse(FetchRequests.VERSION_MIN));
         if (!uncompared.isEmpty()) {
             List<MirrorPart> some = List.copyOf(uncompared);
             uncompared.clear();
-            if (speaks < FETCH_BY_ID) {
+            if (speaks < FetchRequests.BY_ID) {
                 listener.onUncompared(some.stream()
                         .filter(part -> parts.get(part.source) == part)
                         .toList());
@@ -304,8 +308,8 @@ final class SourceFetcher {
             waitingForBudget = true;
             return;
         }
-        boolean byId = withoutId == 0 && speaks >= FETCH_BY_ID;
-        int version = byId ? speaks : Math.min(speaks, FETCH_BY_ID - 1);
+        boolean byId = withoutId == 0 && speaks >= FetchRequests.BY_ID;
+        int version = byId ? speaks : Math.min(speaks, FetchRequests.BY_ID - 1);
         if (byId != sessionById) {
             session.reset(); // a session is by name or by id, never both
             sessionById = byId;
@@ -313,19 +317,20 @@ final class SourceFetcher {
         suspects.retainAll(parts.keySet());
         alone = suspects.isEmpty() ? null : suspects.iterator().next();
         Plan<SourceKey> plan = alone == null ? session.next() : session.alone(alone);
-        FetchRequestData request = request(plan, FetchPlan.within(limits, granted), version);
+        FetchRequestData request =
+                FetchRequests.of(plan, FetchPlan.within(limits, granted), version, source::fencingEpoch);
         if (alone != null) {
             request.setMaxWaitMs(0); // the others wait for it
         }
         inFlight = true;
         requestedAtMs = mirror.turns().nowMs();
         Connection used = connection;
-        int timeoutMs = mirror.config().requestTimeoutMs();
+        int timeoutMs = mirror.config().fetchTimeoutMs();
         source.onLoop(
                 used.send(request, version),
                 reply -> {
                     size.answered(reply.sizeInBytes(), mirror.turns().elapsedMs() - nowMs, timeoutMs);
-                    onAnswer(used, plan, granted, reply);
+                    onAnswer(used, plan, granted, nowMs, reply);
                 },
                 failure -> {
                     if (mirror.turns().elapsedMs() - nowMs >= timeoutMs) {
@@ -343,43 +348,7 @@ final class SourceFetcher {
         });
     }
 
-    private FetchRequestData request(Plan<SourceKey> plan, FetchPlan.Limits limits, int version) {
-        Map<String, FetchTopic> topics = new LinkedHashMap<>();
-        for (Map.Entry<SourceKey, Slot> e : plan.toSend().entrySet()) {
-            SourceKey key = e.getKey();
-            Slot slot = e.getValue();
-            topics.computeIfAbsent(
-                            key.topic() + '/' + key.topicId(),
-                            k -> new FetchTopic().setTopic(key.topic()).setTopicId(key.topicId()))
-                    .partitions()
-                    .add(new FetchPartition()
-                            .setPartition(key.partition())
-                            .setFetchOffset(slot.offset())
-                            .setCurrentLeaderEpoch(slot.leaderEpoch())
-                            .setLastFetchedEpoch(version >= FETCH_LAST_EPOCH ? slot.lastEpoch() : -1)
-                            .setPartitionMaxBytes(slot.bytesMax()));
-        }
-        Map<String, ForgottenTopic> forgotten = new LinkedHashMap<>();
-        for (SourceKey key : plan.toForget()) {
-            forgotten
-                    .computeIfAbsent(
-                            key.topic() + '/' + key.topicId(),
-                            k -> new ForgottenTopic().setTopic(key.topic()).setTopicId(key.topicId()))
-                    .partitions()
-                    .add(key.partition());
-        }
-        return new FetchRequestData()
-                .setMaxWaitMs(limits.waitMs())
-                .setMinBytes(limits.minBytes())
-                .setMaxBytes(limits.responseBytes())
-                .setIsolationLevel((byte) 0)
-                .setSessionId(plan.sessionId())
-                .setSessionEpoch(plan.sessionEpoch())
-                .setTopics(new ArrayList<>(topics.values()))
-                .setForgottenTopicsData(new ArrayList<>(forgotten.values()));
-    }
-
-    private void onAnswer(Connection used, Plan<SourceKey> plan, long granted, Reply reply) {
+    private void onAnswer(Connection used, Plan<SourceKey> plan, long granted, long sentAtMs, Reply reply) {
         long nowMs = mirror.turns().elapsedMs();
         rate.spend(reply.sizeInBytes(), nowMs);
         mirror.budget().received(reply.sizeInBytes(), nowMs);
@@ -401,8 +370,7 @@ final class SourceFetcher {
             }
             inFlight = false;
             suspects.remove(alone);
-            attempts = 0;
-            trouble = null;
+            connector.succeeded();
             answeredBeforeMs = answeredAtMs;
             answeredAtMs = mirror.turns().nowMs();
             source.reachable();
@@ -414,9 +382,15 @@ final class SourceFetcher {
             session.onAnswer(body.sessionId());
             source.learn(body.nodeEndpoints());
             measuredBeforeMs = measuredAtMs;
+            boolean anyRecords = false;
             for (FetchResponseData.FetchableTopicResponse topic : body.responses()) {
                 String name = topic.topicId().equals(Uuid.ZERO_UUID) ? topic.topic() : names.get(topic.topicId());
                 for (FetchResponseData.PartitionData data : topic.partitions()) {
+                    boolean records = data.records() != null && data.records().sizeInBytes() > 0;
+                    anyRecords |= records;
+                    if (!records && data.errorCode() == 0 && data.preferredReadReplica() >= 0) {
+                        source.onRedirect();
+                    }
                     onPartition(plan, name, topic.topicId(), data, answer);
                 }
             }
@@ -425,9 +399,12 @@ final class SourceFetcher {
                 measuredAtMs = requestedAtMs;
                 requestUnreported(plan);
             }
-            slowedBy = body.throttleTimeMs() > 0 ? "slowed down by a quota of the source" : null;
+            slowedBy = body.throttleTimeMs() > 0 ? SOURCE_QUOTA : null;
             if (body.throttleTimeMs() > 0) {
                 silentFor(Math.min(body.throttleTimeMs(), THROTTLE_MAX_MS));
+            } else if (source.redirects() && !anyRecords) {
+                // A redirecting leader responds without waiting.
+                silentFor(Math.max(0, sentAtMs + mirror.config().fetch().waitMs() - nowMs));
             }
         } finally {
             answer.walked();
@@ -466,7 +443,11 @@ final class SourceFetcher {
     }
 
     private void onSessionError(Errors error) {
-        session.reset();
+        if (error == Errors.FETCH_SESSION_ID_NOT_FOUND) {
+            session.evicted();
+        } else {
+            session.reset();
+        }
         boolean sessionOnly = error == Errors.FETCH_SESSION_ID_NOT_FOUND
                 || error == Errors.INVALID_FETCH_SESSION_EPOCH
                 || error == Errors.FETCH_SESSION_TOPIC_ID_ERROR;
@@ -501,56 +482,11 @@ final class SourceFetcher {
         }
     }
 
-    private void connect() {
-        connecting = true;
-        source.connect(node, this::greet, failure -> {
-            connecting = false;
-            lost(null, failure);
-        });
-    }
-
-    /** No fetch goes out before the other end has shown that it belongs to the pinned cluster. */
-    private void greet(Connection made) {
-        if (closed) {
-            connecting = false;
-            made.close();
-            return;
-        }
-        int version = made.version(FETCH).orElse(-1);
-        if (version < FETCH_VERSION_MIN) {
-            connecting = false;
-            made.close();
-            listener.onUnusable(
-                    this,
-                    "source broker " + made.node() + " speaks Fetch up to version " + version + "; at least "
-                            + FETCH_VERSION_MIN + " is needed");
-            return;
-        }
-        MetadataRequestData who =
-                new MetadataRequestData().setTopics(new ArrayList<>()).setAllowAutoTopicCreation(false);
-        source.onLoop(
-                made.send(who),
-                reply -> {
-                    connecting = false;
-                    String id;
-                    try (reply) {
-                        id = ((MetadataResponseData) reply.body()).clusterId();
-                    }
-                    if (closed || !source.trusted(id)) {
-                        made.close();
-                        return;
-                    }
-                    source.reachable();
-                    connection = made;
-                    session.reset();
-                    made.closed().whenComplete((why, bug) -> mirror.turns().post(() -> lost(made, why)));
-                    pump();
-                },
-                failure -> {
-                    connecting = false;
-                    made.close();
-                    lost(null, failure);
-                });
+    private void onConnected(Connection made) {
+        connection = made;
+        session.reset();
+        made.closed().whenComplete((why, bug) -> mirror.turns().post(() -> lost(made, why)));
+        pump();
     }
 
     private static boolean malformed(Throwable why) {
@@ -591,17 +527,7 @@ final class SourceFetcher {
         inFlight = false;
         session.reset();
         uncompared.addAll(parts.values());
-        attempts++;
-        lostAtMs = trouble == null ? mirror.turns().nowMs() : lostAtMs;
-        trouble = "source broker " + node + " does not answer since " + Instant.ofEpochMilli(lostAtMs) + ": "
-                + SourceCluster.text(why);
         listener.onLost(this, why);
-        connecting = true; // until the timer fires
-        long delay = RetryPolicy.backoffMs(
-                attempts, RECONNECT_INITIAL_MS, RECONNECT_MAX_MS, mirror.turns().jitter());
-        mirror.turns().after(Math.max(delay, RECONNECT_INITIAL_MS / 2), () -> {
-            connecting = false;
-            pump();
-        });
+        connector.backOff(why, this::pump);
     }
 }

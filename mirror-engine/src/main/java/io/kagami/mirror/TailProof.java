@@ -4,6 +4,10 @@ import io.kagami.mirror.BatchProbe.Outcome;
 import io.kagami.mirror.core.TailSearch.Verdict;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.protocol.client.Connection;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -12,6 +16,8 @@ import java.util.concurrent.CompletableFuture;
  */
 final class TailProof {
     private final BatchProbe probe;
+    /** The callers that wait for each unfinished proof. A future runs its dependents in no defined order, and appends must keep theirs. */
+    private final Map<CompletableFuture<Void>, List<CompletableFuture<Void>>> waiting = new HashMap<>();
 
     /** Nothing is appended. */
     static final class Missing extends RuntimeException {
@@ -33,8 +39,27 @@ final class TailProof {
         this.probe = probe;
     }
 
-    /** Fails with {@link Missing}. */
+    /** Fails with {@link Missing}. The results of several calls complete in the order of the calls. */
     CompletableFuture<Void> of(MirrorPart part, Connection connection, Position at) {
+        CompletableFuture<Void> proof = prove(part, connection, at);
+        if (proof.isDone()) {
+            return proof;
+        }
+        if (waiting.putIfAbsent(proof, new ArrayList<>()) == null) {
+            proof.whenComplete((proven, failure) -> waiting.remove(proof).forEach(caller -> {
+                if (failure == null) {
+                    caller.complete(null);
+                } else {
+                    caller.completeExceptionally(failure);
+                }
+            }));
+        }
+        CompletableFuture<Void> result = new CompletableFuture<>();
+        waiting.get(proof).add(result);
+        return result;
+    }
+
+    private CompletableFuture<Void> prove(MirrorPart part, Connection connection, Position at) {
         if (part.provenOn == connection) {
             return part.proof;
         }

@@ -10,6 +10,7 @@ import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.client.UnsupportedApi;
+import io.kagami.protocol.client.UnusableListing;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -102,6 +103,9 @@ final class SimClient implements ClusterClient {
 
     @Override
     public CompletableFuture<ClusterMetadata> metadata(Collection<String> topics) {
+        if (topics == null && source.tooLargeToList) {
+            return CompletableFuture.failedFuture(new UnusableListing("too many partitions"));
+        }
         return later(anyUp(), () -> {
             boolean lags = source.old != null && sim.chance(0.2);
             last = lags ? source.old : source.metadata(topics);
@@ -116,6 +120,14 @@ final class SimClient implements ClusterClient {
 
     @Override
     public CompletableFuture<Reply> send(int nodeId, ApiMessage request, int versionMax) {
+        if (request instanceof FetchRequestData fetch) {
+            return later(
+                    up(nodeId),
+                    () -> reply(new SimConnection(sim, source, this, nodeId).alone(fetch, versionMax), 100));
+        }
+        if (request instanceof OffsetForLeaderEpochRequestData && source.epochsError == Errors.UNSUPPORTED_VERSION) {
+            return CompletableFuture.failedFuture(new UnsupportedApi("it does not serve OffsetForLeaderEpoch"));
+        }
         return later(up(nodeId), () -> reply(answer(nodeId, request), 100));
     }
 
@@ -210,9 +222,6 @@ final class SimClient implements ClusterClient {
     }
 
     private ApiMessage answer(int node, ApiMessage request) {
-        if (request instanceof FetchRequestData fetch) {
-            return new SimConnection(sim, source, this, node).alone(fetch);
-        }
         if (request instanceof ListOffsetsRequestData asked) {
             ListOffsetsResponseData body = new ListOffsetsResponseData();
             asked.topics().forEach(t -> {
@@ -240,7 +249,9 @@ final class SimClient implements ClusterClient {
             List<EpochEndOffset> ends = new ArrayList<>();
             t.partitions().forEach(p -> {
                 SimSourceLog log = log(t.topic(), p.partition(), node);
-                Errors error = leaderError(log, node, p.currentLeaderEpoch());
+                Errors error = source.epochsError != Errors.NONE
+                        ? source.epochsError
+                        : leaderError(log, node, p.currentLeaderEpoch());
                 long[] end = error == Errors.NONE ? log.endOfEpoch(p.leaderEpoch()) : new long[] {-1, -1};
                 ends.add(new EpochEndOffset()
                         .setPartition(p.partition())

@@ -41,6 +41,10 @@ final class SimConnection implements Connection {
     private final Map<Key, Cached> session = new LinkedHashMap<>();
     private int sessionId;
     private int sessionEpoch;
+    /** Of the fetch that is being served. */
+    private int fetchVersion;
+
+    private int waitMs;
 
     private record Key(Uuid topicId, int partition) {}
 
@@ -112,6 +116,7 @@ final class SimConnection implements Connection {
             } else if (request instanceof MetadataRequestData) {
                 answer(future, new MetadataResponseData().setClusterId(source.clusterId), 100);
             } else {
+                begin((FetchRequestData) request, versionMax);
                 fetch(future, (FetchRequestData) request, true);
             }
         });
@@ -131,6 +136,14 @@ final class SimConnection implements Connection {
         });
     }
 
+    private void begin(FetchRequestData request, int versionMax) {
+        fetchVersion = Math.min(source.fetchVersion, versionMax);
+        waitMs = request.maxWaitMs();
+        if (request.sessionEpoch() <= 0) {
+            source.sessions.remove(request.sessionId());
+        }
+    }
+
     private void fetch(CompletableFuture<Reply> future, FetchRequestData request, boolean first) {
         FetchResponseData body = new FetchResponseData();
         if (first) {
@@ -143,11 +156,7 @@ final class SimConnection implements Connection {
             }
         }
         if (source.throttleMs > 0 && sim.chance(source.emptied)) {
-            answer(
-                    future,
-                    body.setSessionId(request.sessionEpoch() <= 0 ? 0 : sessionId)
-                            .setThrottleTimeMs(source.throttleMs),
-                    60);
+            answer(future, throttled(request, source.throttleMs), 60);
             return;
         }
         int size = 100;
@@ -161,7 +170,7 @@ final class SimConnection implements Connection {
             size += bytes;
             left -= bytes;
             if (full || news(e.getValue(), data)) {
-                urgent |= bytes > 0 || data.errorCode() != 0;
+                urgent |= bytes > 0 || data.errorCode() != 0 || source.redirects;
                 topics.computeIfAbsent(e.getKey().topicId(), id -> topic(id, e.getValue().name))
                         .partitions()
                         .add(data);
@@ -175,6 +184,14 @@ final class SimConnection implements Connection {
             });
             return;
         }
+        int overQuotaMs = source.overQuotaMs(size - 100);
+        if (overQuotaMs > 0) {
+            answer(future, throttled(request, overQuotaMs), 60);
+            return;
+        }
+        if (full && sessionId != 0) {
+            source.sessions.add(sessionId);
+        }
         topics.forEach((id, t) -> t.partitions().forEach(p -> remember(new Key(id, p.partitionIndex()), p)));
         body.setSessionId(sessionId)
                 .setThrottleTimeMs(source.throttleMs)
@@ -182,20 +199,37 @@ final class SimConnection implements Connection {
         answer(future, body, size);
     }
 
+    private FetchResponseData throttled(FetchRequestData request, int throttleMs) {
+        return new FetchResponseData()
+                .setSessionId(request.sessionEpoch() <= 0 ? 0 : sessionId)
+                .setThrottleTimeMs(throttleMs);
+    }
+
     /** The answer to a request for one partition outside of any session. */
-    FetchResponseData alone(FetchRequestData request) {
+    FetchResponseData alone(FetchRequestData request, int versionMax) {
+        begin(request, versionMax);
+        if (request.topics().isEmpty()) {
+            return new FetchResponseData();
+        }
+        if (source.throttleMs > 0 && sim.chance(source.emptied)) {
+            return throttled(request, source.throttleMs);
+        }
         FetchTopic topic = request.topics().get(0);
         Cached cached = new Cached();
         cached.asked = topic.partitions().get(0);
         cached.name = topic.topic();
         PartitionData data = read(new Key(topic.topicId(), cached.asked.partition()), cached, request.maxBytes(), true);
+        int overQuotaMs = source.overQuotaMs(data.records().sizeInBytes());
+        if (overQuotaMs > 0) {
+            return throttled(request, overQuotaMs);
+        }
         return new FetchResponseData()
                 .setResponses(List.of(topic(topic.topicId(), topic.topic()).setPartitions(List.of(data))));
     }
 
     private FetchableTopicResponse topic(Uuid id, String name) {
         FetchableTopicResponse topic = new FetchableTopicResponse();
-        return source.fetchVersion < 13 ? topic.setTopic(name) : topic.setTopicId(id);
+        return fetchVersion < 13 ? topic.setTopic(name) : topic.setTopicId(id);
     }
 
     private Errors accept(FetchRequestData request) {
@@ -205,6 +239,7 @@ final class SimConnection implements Connection {
             sessionEpoch = 1;
         } else {
             if (request.sessionId() != sessionId || sim.chance(0.02)) {
+                source.sessions.remove(sessionId);
                 sessionId = -1;
                 return Errors.FETCH_SESSION_ID_NOT_FOUND;
             }
@@ -217,8 +252,8 @@ final class SimConnection implements Connection {
             Cached cached = session.computeIfAbsent(new Key(t.topicId(), p.partition()), k -> new Cached());
             cached.asked = p;
             cached.name = t.topic();
-            if (source.fetchVersion < 12 && p.lastFetchedEpoch() != -1) {
-                throw new AssertionError("version " + source.fetchVersion + " has no lastFetchedEpoch");
+            if (fetchVersion < 12 && p.lastFetchedEpoch() != -1) {
+                throw new AssertionError("version " + fetchVersion + " has no lastFetchedEpoch");
             }
         }));
         request.forgottenTopicsData().forEach(t -> t.partitions().forEach(p -> {
@@ -232,6 +267,7 @@ final class SimConnection implements Connection {
     private static boolean news(Cached cached, PartitionData data) {
         return data.records().sizeInBytes() > 0
                 || data.errorCode() != 0
+                || data.preferredReadReplica() >= 0
                 || data.divergingEpoch().endOffset() >= 0
                 || data.highWatermark() != cached.toldEnd
                 || data.logStartOffset() != cached.toldStart;
@@ -250,9 +286,9 @@ final class SimConnection implements Connection {
                 .setHighWatermark(-1)
                 .setLogStartOffset(-1)
                 .setRecords(MemoryRecords.EMPTY);
-        SimSource.SimTopic topic = source.fetchVersion < 13 ? source.topics.get(cached.name) : byId(key.topicId());
+        SimSource.SimTopic topic = fetchVersion < 13 ? source.topics.get(cached.name) : byId(key.topicId());
         if (topic == null || key.partition() >= topic.partitions.size()) {
-            boolean byName = source.fetchVersion < 13;
+            boolean byName = fetchVersion < 13;
             return data.setErrorCode((byName ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.UNKNOWN_TOPIC_ID).code());
         }
         SimSourceLog log = topic.partitions.get(key.partition()).at(node.id());
@@ -262,6 +298,11 @@ final class SimConnection implements Connection {
                 data.currentLeader().setLeaderId(log.leader).setLeaderEpoch(log.epoch);
             }
             return data.setErrorCode(error.code());
+        }
+        if (source.redirects && fetchVersion >= 11) {
+            return data.setPreferredReadReplica(node.id() % source.nodes.size() + 1)
+                    .setHighWatermark(log.say(false))
+                    .setLogStartOffset(log.start);
         }
         if (asked.lastFetchedEpoch() >= 0) {
             long[] end = log.endOfEpoch(asked.lastFetchedEpoch());
@@ -276,8 +317,9 @@ final class SimConnection implements Connection {
         if (asked.fetchOffset() < log.start || asked.fetchOffset() > log.end) {
             return data.setErrorCode(Errors.OFFSET_OUT_OF_RANGE.code());
         }
-        MemoryRecords records =
-                batches(log, asked.fetchOffset(), Math.min(left, asked.partitionMaxBytes()), atLeastOne);
+        MemoryRecords records = waitMs < source.remoteReadMs
+                ? MemoryRecords.EMPTY
+                : batches(log, asked.fetchOffset(), Math.min(left, asked.partitionMaxBytes()), atLeastOne);
         boolean early = records.sizeInBytes() > 0 && sim.chance(0.1);
         return data.setHighWatermark(log.say(early))
                 .setLogStartOffset(log.start)

@@ -57,6 +57,20 @@ final class SimSource {
     double emptied;
     /** The error of Fetch and ListOffsets for partitions that would be served. */
     Errors refused = Errors.NONE;
+    /** A byte-rate quota over all fetches, or null. */
+    SimQuota quota;
+    /** Fetches that wait less than this return no records, as reads from the remote store of Kafka 3.6 and 3.7 do. */
+    int remoteReadMs;
+    /** Metadata reports leader epochs that are too low by this much, as before version 9 during a reassignment. */
+    int staleEpochs;
+    /** The error of OffsetForLeaderEpoch; UNSUPPORTED_VERSION means that the API is not listed. */
+    Errors epochsError = Errors.NONE;
+    /** Whether leaders name a preferred read replica instead of returning records. */
+    boolean redirects;
+    /** Whether the list of all topics exceeds the client's limit. */
+    boolean tooLargeToList;
+    /** The fetch sessions that the brokers hold. */
+    final Set<Integer> sessions = new HashSet<>();
     /** Fetches so far. */
     int fetches;
     /** When somebody asked and nobody answered. */
@@ -108,6 +122,11 @@ final class SimSource {
                 new SimSourceLog(sim, partition, 1 + sim.random.nextInt(nodes.size()), sim.random.nextInt(5)));
     }
 
+    /** The throttle time of an empty response that replaces one with so many record bytes; 0 if they pass. */
+    int overQuotaMs(int bytes) {
+        return quota == null ? 0 : quota.charge(bytes, sim.nowMs());
+    }
+
     Errors refusal(Errors leaderError) {
         return leaderError == Errors.NONE ? refused : leaderError;
     }
@@ -155,12 +174,12 @@ final class SimSource {
                 List<PartitionInfo> infos = new ArrayList<>();
                 for (int p = 0; p < topic.partitions.size(); p++) {
                     SimSourceLog log = topic.partitions.get(p);
-                    infos.add(new PartitionInfo(p, (short) 0, log.leader, log.epoch));
+                    infos.add(new PartitionInfo(p, (short) 0, log.leader, log.epoch - staleEpochs));
                 }
                 told.put(name, new ClusterMetadata.Topic(name, topic.id, false, (short) 0, infos));
             }
         });
-        return new ClusterMetadata(clusterId, 1, nodes, told);
+        return new ClusterMetadata(clusterId, 1, nodes, told, staleEpochs == 0);
     }
 
     /** Another cluster answers at the same addresses, with topics of the same names and ids; or it is gone again. */

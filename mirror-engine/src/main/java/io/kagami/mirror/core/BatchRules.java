@@ -48,9 +48,11 @@ public final class BatchRules {
         if (walk.firstOffset() < facts.askedOffset()) {
             if (!facts.localEmpty()) {
                 // it may have lost its newest records and written others
-                return new Verdict.Failed(Failure.realign("the source answered a fetch from offset "
-                        + facts.askedOffset() + " with a batch that begins at " + walk.firstOffset()
-                        + ", over records that are here already"));
+                return new Verdict.Failed(
+                        Failure.realign(
+                                "the source answered a fetch from offset "
+                                        + facts.askedOffset() + " with a batch that begins at " + walk.firstOffset()
+                                        + ", over records that are here already; a source that changes batch boundaries between fetches cannot be mirrored"));
             }
             if (walk.nextOffset() <= facts.askedOffset()) {
                 return new Verdict.Failed(Failure.retryable("the source answered a fetch from offset "

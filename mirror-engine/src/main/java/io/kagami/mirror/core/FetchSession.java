@@ -104,32 +104,42 @@ public final class FetchSession<K> {
         atServer.addAll(toSend.keySet());
         dirty.clear();
         forgotten.clear();
-        return new Plan<>(number, full ? 0 : sessionId, sessionEpoch, full, toSend, toForget);
+        return new Plan<>(number, sessionId, sessionEpoch, full, toSend, toForget);
     }
 
-    /** A request for one partition alone, outside of any session; the one there was is given up. */
+    /** A request for one partition alone, outside of any session; the one there was is closed by it. */
     public Plan<K> alone(K key) {
         reset();
         number++;
         Slot slot = entries.get(key).slot;
         entries.put(key, new Entry(slot, number));
         dirty.add(key);
-        return new Plan<>(number, 0, FINAL_EPOCH, true, Map.of(key, slot), List.of());
+        return new Plan<>(number, sessionId, FINAL_EPOCH, true, Map.of(key, slot), List.of());
     }
 
     /** A request succeeded; {@code id} 0 means that the server keeps no session for us. */
     public void onAnswer(int id) {
+        sessionId = id;
         if (id == 0) {
             reset();
         } else {
-            sessionId = id;
             sessionEpoch = sessionEpoch == Integer.MAX_VALUE ? 1 : sessionEpoch + 1;
         }
     }
 
-    /** The session is gone, or what the server knows of it is unknown: the next request opens a new one. */
-    public void reset() {
+    /** The session that the server may still hold, or 0. */
+    public int id() {
+        return sessionId;
+    }
+
+    /** The server no longer has the session, and may give its id to another client. */
+    public void evicted() {
         sessionId = 0;
+        reset();
+    }
+
+    /** The next request closes the session and opens a new one. */
+    public void reset() {
         sessionEpoch = INITIAL_EPOCH;
         atServer.clear();
         forgotten.clear();

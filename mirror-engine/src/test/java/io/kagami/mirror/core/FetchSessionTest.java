@@ -124,7 +124,7 @@ class FetchSessionTest {
         long before = session.next().number();
         session.onAnswer(77);
         Plan<String> alone = session.alone("b");
-        assertThat(alone.sessionId()).isZero();
+        assertThat(alone.sessionId()).as("the session that it closes").isEqualTo(77);
         assertThat(alone.sessionEpoch()).isEqualTo(FetchSession.FINAL_EPOCH);
         assertThat(alone.toSend()).isEqualTo(Map.of("b", at(2)));
         assertThat(session.asked("b", before)).isNull();

@@ -1,0 +1,191 @@
+package io.kagami.mirror;
+
+import io.kagami.mirror.MirrorPart.SourceKey;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.records.RecordSlices;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Reads single batches from source leaders, and repeats reads that a quota or tiered storage leaves empty. Its callers bound the number of queued reads. Used
+ * on the mirror's loop only.
+ */
+final class ProbeQueue {
+    /** A broker mutes the shared connection in proportion to the bytes over the quota, which delays all other requests. */
+    private static final int IN_FLIGHT_BYTES_MAX = 4 << 20;
+    /** How long a broker may throttle every read before reads fail. Kafka's default quota window is 11 s. */
+    private static final long THROTTLED_MS_MAX = 30_000;
+    /** The fetch wait of each attempt. The first is 0 because a read at the high watermark would block the connection for that long. */
+    private static final List<Integer> WAITS_MS = List.of(0, 2_000, 10_000);
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    /** By broker id; only brokers with unfinished reads. */
+    private final Map<Integer, Lane> lanes = new HashMap<>();
+
+    private record Read(
+            SourceKey key,
+            long offset,
+            int leaderEpoch,
+            int bytes,
+            int attempt,
+            Consumer<PartitionData> ok,
+            Consumer<String> failed) {
+        Read withLongerWait() {
+            return new Read(key, offset, leaderEpoch, bytes, attempt + 1, ok, failed);
+        }
+    }
+
+    ProbeQueue(MirrorContext mirror, SourceCluster source) {
+        this.mirror = mirror;
+        this.source = source;
+    }
+
+    /**
+     * Reads the batch at an offset. Exactly one of the consumers runs.
+     *
+     * @param bytes the expected size of the batch
+     * @param ok receives records, OFFSET_OUT_OF_RANGE, or no records if the offset is not below the high watermark; valid only during the call
+     */
+    void read(MirrorPartition id, long offset, int bytes, Consumer<PartitionData> ok, Consumer<String> failed) {
+        SourceCluster.Leader leader = source.leader(id.topic(), id.partition());
+        if (leader.node() < 0) {
+            failed.accept("it has no leader");
+            return;
+        }
+        SourceKey key = new SourceKey(id.topic(), source.topicId(id.topic()), id.partition());
+        Lane lane = lanes.computeIfAbsent(leader.node(), Lane::new);
+        lane.waiting.add(new Read(key, offset, source.fencingEpoch(leader.epoch()), bytes, 0, ok, failed));
+        lane.pump();
+    }
+
+    /** Whether the fetchers of this broker must pause. They share its quota with throttled reads, and would use it up before each retry. */
+    boolean needsQuota(int node) {
+        return lanes.containsKey(node) && lanes.get(node).throttled;
+    }
+
+    /** The reads from one broker. */
+    private final class Lane {
+        private final int node;
+        private final Deque<Read> waiting = new ArrayDeque<>();
+        private long inFlightBytes;
+        private int pauses;
+        private boolean throttled;
+        /** After an empty response, reads go one at a time, so that their delays do not add up to a request timeout. */
+        private boolean serial;
+
+        private long servedAtMs = mirror.turns().elapsedMs();
+
+        Lane(int node) {
+            this.node = node;
+        }
+
+        void pump() {
+            while (pauses == 0 && !waiting.isEmpty() && hasRoomFor(waiting.element())) {
+                send(waiting.remove());
+            }
+            if (inFlightBytes == 0 && waiting.isEmpty()) {
+                lanes.remove(node, this);
+            }
+        }
+
+        private boolean hasRoomFor(Read read) {
+            return inFlightBytes == 0 || (!serial && inFlightBytes + read.bytes() <= IN_FLIGHT_BYTES_MAX);
+        }
+
+        private void send(Read read) {
+            inFlightBytes += read.bytes();
+            int timeoutMs =
+                    Math.min(mirror.config().requestTimeoutMs(), mirror.config().fetchTimeoutMs());
+            int waitMs = Math.min(WAITS_MS.get(read.attempt()), timeoutMs / 2);
+            boolean byName = read.key().topicId().equals(Uuid.ZERO_UUID);
+            source.send(
+                    node,
+                    FetchRequests.oneBatch(read.key(), read.offset(), read.leaderEpoch(), waitMs),
+                    Math.min(source.fetchVersionMax(), byName ? FetchRequests.BY_ID - 1 : Short.MAX_VALUE),
+                    reply -> {
+                        inFlightBytes -= read.bytes();
+                        try (reply) {
+                            onResponse(read, (FetchResponseData) reply.body());
+                        } finally {
+                            pump();
+                        }
+                    },
+                    failure -> {
+                        inFlightBytes -= read.bytes();
+                        read.failed().accept(SourceCluster.text(failure));
+                        pump();
+                    });
+        }
+
+        private void onResponse(Read read, FetchResponseData response) {
+            Optional<PartitionData> data = response.responses().stream()
+                    .flatMap(topic -> topic.partitions().stream())
+                    .findFirst();
+            if (response.errorCode() != 0) {
+                read.failed()
+                        .accept("Fetch: " + Errors.forCode(response.errorCode()).name());
+            } else if (data.isPresent()) {
+                servedAtMs = mirror.turns().elapsedMs();
+                onPartition(read, data.get());
+            } else if (response.throttleTimeMs() > 0) {
+                onThrottled(read, response.throttleTimeMs());
+            } else {
+                onEmpty(read);
+            }
+        }
+
+        private void onPartition(Read read, PartitionData data) {
+            Errors error = Errors.forCode(data.errorCode());
+            if (error != Errors.NONE && error != Errors.OFFSET_OUT_OF_RANGE) {
+                read.failed().accept("Fetch: " + error.name());
+            } else if (error != Errors.NONE || RecordSlices.of(data).hasRemaining()) {
+                read.ok().accept(data);
+            } else if (data.preferredReadReplica() >= 0) {
+                source.onRedirect();
+                onEmpty(read);
+            } else if (data.highWatermark() < 0 || read.offset() < data.highWatermark()) {
+                onEmpty(read);
+            } else {
+                read.ok().accept(data);
+            }
+        }
+
+        private void onEmpty(Read read) {
+            if (read.attempt() + 1 < WAITS_MS.size()) {
+                serial = true;
+                waiting.add(read.withLongerWait());
+            } else {
+                read.failed()
+                        .accept("the source returns no records at offset " + read.offset()
+                                + ", below its high watermark; if it uses tiered storage, check its remote store");
+            }
+        }
+
+        private void onThrottled(Read read, int throttleMs) {
+            throttled = true;
+            serial = true;
+            pauses++;
+            mirror.turns().after(Math.min(throttleMs, THROTTLED_MS_MAX), () -> {
+                pauses--;
+                pump();
+            });
+            if (mirror.turns().elapsedMs() - servedAtMs < THROTTLED_MS_MAX) {
+                waiting.add(read);
+            } else {
+                read.failed()
+                        .accept("a quota of the source has not let a batch of " + read.bytes() + " bytes pass for "
+                                + THROTTLED_MS_MAX / 1000 + " s; raise the mirror's consumer_byte_rate on the source");
+            }
+        }
+    }
+}
