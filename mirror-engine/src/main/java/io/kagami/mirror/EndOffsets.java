@@ -72,8 +72,7 @@ final class EndOffsets {
                     .partitions()
                     .add(new ListOffsetsPartition()
                             .setPartitionIndex(part.id.partition())
-                            .setCurrentLeaderEpoch(source.leader(part.id.topic(), part.id.partition())
-                                    .epoch())
+                            .setCurrentLeaderEpoch(source.fencingEpoch(part.id.topic(), part.id.partition()))
                             .setTimestamp(LATEST));
         }
         pending++;

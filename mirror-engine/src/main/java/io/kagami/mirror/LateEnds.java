@@ -61,7 +61,7 @@ final class LateEnds {
 
     private void find(MirrorPart part, long stopId, Consumer<Optional<StopFigures>> then) {
         Optional<LastPosition> at = Stopping.stored(mirror, source, part.id, stopId);
-        int leaderEpoch = source.leader(part.id.topic(), part.id.partition()).epoch();
+        int leaderEpoch = source.fencingEpoch(part.id.topic(), part.id.partition());
         if (at.isEmpty() || leaderEpoch < Math.max(0, at.get().epoch()) || !source.same(part.source)) {
             then.accept(Optional.empty());
             return;
@@ -95,7 +95,7 @@ final class LateEnds {
                 part.id.topic(),
                 part.id.partition(),
                 epoch,
-                answer -> then.accept(answer.ok() ? answer.epochEnd() : new EpochAnswer(-1, -1))));
+                answer -> then.accept(answer.epochEnd() != null ? answer.epochEnd() : new EpochAnswer(-1, -1))));
     }
 
     private StopFigures figures(MirrorPart part, LastPosition ours, long sourceEnd) {

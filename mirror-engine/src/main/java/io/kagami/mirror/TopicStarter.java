@@ -57,10 +57,8 @@ final class TopicStarter {
             Set<Permit> permits,
             Consumer<List<TopicResult>> done,
             Consumer<Throwable> failed) {
-        source.allTopics(
-                words.stream()
-                        .filter(word -> TopicSelector.plainName(word) && !word.equals(TopicSelector.ALL))
-                        .toList(),
+        source.topicsFor(
+                words,
                 answer -> {
                     List<TopicResult> refused = new ArrayList<>();
                     List<String> names;
