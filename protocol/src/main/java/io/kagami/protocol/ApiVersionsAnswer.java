@@ -1,7 +1,6 @@
 package io.kagami.protocol;
 
 import io.kagami.protocol.Api.Visibility;
-import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.Map;
 import java.util.SortedMap;
@@ -13,11 +12,10 @@ import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
 import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.protocol.types.RawTaggedField;
 
 /** What ApiVersions answers, derived from {@link ApiTable}; pure. */
 public final class ApiVersionsAnswer {
-    /** ClientSoftwareName of our own clients; they see the private keys. */
+    /** ClientSoftwareName of our own clients; they see the private keys, and a supported feature of this name. */
     public static final String KAGAMI = "kagami";
 
     private static final Pattern SOFTWARE = Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9\\-.]*[a-zA-Z0-9])?");
@@ -25,9 +23,6 @@ public final class ApiVersionsAnswer {
     private static final short IDENTITY_FROM = 5;
     /** Older clients cannot read a feature that may be at 0. */
     private static final short FROM_ZERO_FROM = 4;
-
-    /** The tagged field in which a Kagami broker names itself to Kagami clients. */
-    private static final int SOFTWARE_TAG = 0x4b47;
 
     private static final int NO_NODE = -1;
     /** The features (KIP-584) by name, each with the one level that it is always at. */
@@ -67,7 +62,11 @@ public final class ApiVersionsAnswer {
             }
         }
         if (ours) {
-            answer.unknownTaggedFields().add(softwareField());
+            answer.supportedFeatures()
+                    .add(new SupportedFeatureKey()
+                            .setName(KAGAMI)
+                            .setMinVersion((short) 1)
+                            .setMaxVersion((short) 1));
         }
         if (version >= NAMED_FROM) {
             answer.setFinalizedFeaturesEpoch(0);
@@ -89,11 +88,7 @@ public final class ApiVersionsAnswer {
 
     /** Whether the response states that the broker is Kagami. The first release does not state it. */
     public static boolean namesKagami(ApiVersionsResponseData response) {
-        return response.unknownTaggedFields().contains(softwareField());
-    }
-
-    private static RawTaggedField softwareField() {
-        return new RawTaggedField(SOFTWARE_TAG, KAGAMI.getBytes(StandardCharsets.US_ASCII));
+        return response.supportedFeatures().find(KAGAMI) != null;
     }
 
     private static Errors check(short version, ApiVersionsRequestData request, String clusterId, int nodeId) {

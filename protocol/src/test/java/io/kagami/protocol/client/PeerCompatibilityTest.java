@@ -89,7 +89,7 @@ class PeerCompatibilityTest {
             seen.incrementAndGet();
             ApiVersionsResponseData response = versions(request);
             if (!namesItself) {
-                response.unknownTaggedFields().clear();
+                response.supportedFeatures().clear();
             }
             response.apiKeys().removeIf(api -> PrivateApi.find(api.apiKey()) != null);
             for (short key = 10000; key <= lastKey && (!hidesKeys || request.version() >= 3); key++) {
