@@ -15,7 +15,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** What ApiVersions answers, derived from {@link ApiTable}; pure. */
 public final class ApiVersionsAnswer {
-    /** ClientSoftwareName of our own clients; they see the private keys. */
+    /** ClientSoftwareName of our own clients; they see the private keys, and a supported feature of this name. */
     public static final String KAGAMI = "kagami";
 
     private static final Pattern SOFTWARE = Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9\\-.]*[a-zA-Z0-9])?");
@@ -61,6 +61,13 @@ public final class ApiVersionsAnswer {
                 answer.apiKeys().add(entry(api));
             }
         }
+        if (ours) {
+            answer.supportedFeatures()
+                    .add(new SupportedFeatureKey()
+                            .setName(KAGAMI)
+                            .setMinVersion((short) 1)
+                            .setMaxVersion((short) 1));
+        }
         if (version >= NAMED_FROM) {
             answer.setFinalizedFeaturesEpoch(0);
             FEATURES.forEach((name, level) -> answer.finalizedFeatures()
@@ -77,6 +84,11 @@ public final class ApiVersionsAnswer {
                             .setMaxVersion(level)));
         }
         return answer;
+    }
+
+    /** Whether the response states that the broker is Kagami. The first release does not state it. */
+    public static boolean namesKagami(ApiVersionsResponseData response) {
+        return response.supportedFeatures().find(KAGAMI) != null;
     }
 
     private static Errors check(short version, ApiVersionsRequestData request, String clusterId, int nodeId) {
