@@ -231,6 +231,8 @@ final class MirrorRows {
             }
             sync.notes().stream()
                     .filter(note -> sync.state().equals(HELD) || note.startsWith("differs: "))
+                    .filter(note -> mirror.sourceStatus() == null
+                            || !mirror.sourceStatus().contains(note))
                     .forEach(note -> remarks.add("sync of " + sync.name() + ": " + oneLine(note)));
         }
         long losses = mirror.losses().stream().mapToLong(MirrorLoss::entries).sum();

@@ -5,9 +5,8 @@ import io.kagami.mirror.core.TailSearch.Verdict;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.protocol.client.Connection;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -17,7 +16,8 @@ import java.util.concurrent.CompletableFuture;
 final class TailProof {
     private final BatchProbe probe;
     /** The callers that wait for each unfinished proof. A future runs its dependents in no defined order, and appends must keep theirs. */
-    private final Map<CompletableFuture<Void>, List<CompletableFuture<Void>>> waiting = new HashMap<>();
+    private final IdentityHashMap<CompletableFuture<Void>, List<CompletableFuture<Void>>> waiting =
+            new IdentityHashMap<>();
 
     /** Nothing is appended. */
     static final class Missing extends RuntimeException {

@@ -15,16 +15,20 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 
-/** Opens data directories that the first release wrote. The README beside the fixtures describes their content. */
-class FormatVersion1IT {
+/** Opens data directories of each format version. The README beside the fixtures describes their content. */
+class FormatVersionsIT {
     private static final Duration SOON = Duration.ofSeconds(60);
 
     private static KagamiProcess open(String fixture) throws IOException {
+        return open(1, fixture);
+    }
+
+    private static KagamiProcess open(int version, String fixture) throws IOException {
         // The fixtures age, and their committed offsets must not expire.
-        KagamiProcess kagami =
-                KagamiProcess.stopped("format-1-" + fixture, Map.of("offsets.retention.minutes", "2147483647"));
-        try (ZipInputStream zip =
-                new ZipInputStream(FormatVersion1IT.class.getResourceAsStream("/format-1/" + fixture + ".zip"))) {
+        KagamiProcess kagami = KagamiProcess.stopped(
+                "format-" + version + "-" + fixture, Map.of("offsets.retention.minutes", "2147483647"));
+        try (ZipInputStream zip = new ZipInputStream(
+                FormatVersionsIT.class.getResourceAsStream("/format-" + version + "/" + fixture + ".zip"))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
                 if (!entry.isDirectory()) {
                     Path file = kagami.data().resolve(entry.getName());
@@ -98,6 +102,22 @@ class FormatVersion1IT {
             assertThat(kagami.mirrors("--list").ok().out())
                     .contains("spaces", "quoted")
                     .doesNotContain("spaces-empty", "scheme");
+        }
+    }
+
+    @Test
+    void version2KeepsItsSecretsAndItsRecoveredMirror() throws IOException {
+        try (KagamiProcess source = open("source");
+                KagamiProcess kagami = open(2, "upgraded");
+                Operator operator = new Operator(kagami)) {
+            assertThat(values(kagami, "running", "read_committed")).containsExactly("a", "b", "c");
+            // A mirror connects only after it has decrypted its secrets.
+            Eventually.succeeds(
+                    SOON, () -> assertThat(operator.describe("secured").sourceStatus())
+                            .contains("connection refused"));
+            assertContinues(source, kagami, "dr", "running");
+            assertThat(kagami.states("dr"))
+                    .isEqualTo(Map.of("running-0", "MIRRORING", "paused-0", "PAUSED", "stopped-0", "STOPPED"));
         }
     }
 
