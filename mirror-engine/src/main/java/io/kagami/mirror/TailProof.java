@@ -63,6 +63,8 @@ final class TailProof {
         if (part.provenOn == connection) {
             return part.proof;
         }
+        // A pending proof that is only replaced could release its append after the partition has stopped.
+        drop(part, part.proof, "the connection was replaced");
         CompletableFuture<Void> proof = new CompletableFuture<>();
         part.provenOn = connection;
         part.proof = proof;

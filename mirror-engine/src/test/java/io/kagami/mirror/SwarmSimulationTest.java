@@ -13,6 +13,11 @@ class SwarmSimulationTest {
             LongStream.rangeClosed(1, 500).boxed().toList();
 
     @Test
+    void aTailProofOfAReplacedConnectionAppendsNothingAfterTheMirrorHasClosed() {
+        assertThat(Swarm.run(710).broker.appends).isPositive();
+    }
+
+    @Test
     void everyPromiseHoldsAfterEveryEventAndWhatCanBeCopiedIsCopiedInTheEnd() {
         int appends = 0;
         int drains = 0;

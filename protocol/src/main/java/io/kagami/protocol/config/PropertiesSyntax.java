@@ -101,8 +101,9 @@ final class PropertiesSyntax {
 
     private void checkJaas(String key, Entry entry) {
         String value = entry.value();
+        boolean beginsEntry = value.contains(".") || value.contains(" ");
         boolean mayEndInReference = value.endsWith("}");
-        if (key.endsWith("sasl.jaas.config") && value.contains(".") && !value.contains(";") && !mayEndInReference) {
+        if (key.endsWith("sasl.jaas.config") && beginsEntry && !value.contains(";") && !mayEndInReference) {
             errors.add(entry.where() + ": " + ConfigText.key(key) + " does not end with a semicolon. " + CONTINUE);
         }
     }
