@@ -282,7 +282,8 @@ final class ConfigSync {
             DestinationConfigs destination = destination(topic);
             boolean allowed = configs.last(topic)
                     .filter(last -> !configs.isDenied(topic))
-                    .map(last -> RetentionRules.mayClean(destination.changes(last, false)))
+                    .map(last -> RetentionRules.mayClean(destination.changes(last, false))
+                            && !RetentionRules.defaultRemovesMore(destination, last))
                     .orElseGet(() -> RetentionRules.hasOwnRetention(destination)
                             && (configs.isDenied(topic)
                                     || RetentionRules.placeholders(destination).isEmpty()));

@@ -28,6 +28,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Syncs the committed offsets of the source's groups for partitions that are MIRRORING. Used on the mirror's loop only. */
@@ -173,6 +174,35 @@ final class GroupSync {
 
         @Override
         public void onGroups(Map<String, Offsets> groups, long requestedAtMs, Runnable next) {
+            Set<String> omitted = new TreeSet<>();
+            groups.forEach((group, offsets) -> known.getOrDefault(group, List.of()).stream()
+                    .filter(at -> !offsets.has(at))
+                    .forEach(at -> omitted.add(at.topic())));
+            findHidden(omitted, hidden -> sync(groups, hidden, requestedAtMs, next));
+        }
+
+        /** OffsetFetch silently omits topics that the principal may not describe, so an absent offset alone does not prove a deletion. */
+        private void findHidden(Set<String> omitted, Consumer<Set<String>> then) {
+            if (omitted.isEmpty()) {
+                then.accept(omitted);
+                return;
+            }
+            source.metadata(
+                    omitted,
+                    metadata -> {
+                        omitted.removeIf(topic -> !source.faults().isDenied(AclOperation.DESCRIBE, topic));
+                        omitted.forEach(topic -> problems.failed(
+                                topic,
+                                "the offsets for topic " + topic + " cannot be read without a DESCRIBE ACL on it"));
+                        then.accept(omitted);
+                    },
+                    failure -> {
+                        problems.failed(SourceCluster.text(failure));
+                        then.accept(omitted);
+                    });
+        }
+
+        private void sync(Map<String, Offsets> groups, Set<String> hidden, long requestedAtMs, Runnable next) {
             List<Item> items = new ArrayList<>();
             Map<SyncedOffsets.Key, SyncedOffset> toStore = new HashMap<>();
             groups.forEach((group, offsets) -> {
@@ -180,7 +210,8 @@ final class GroupSync {
                 offsets.committed()
                         .forEach((at, value) -> items.add(new Item(key(group, at), mirrored.get(at), value)));
                 for (At at : known.getOrDefault(group, List.of())) {
-                    SyncedOffset last = offsets.has(at) ? null : synced.get(key(group, at));
+                    SyncedOffset last =
+                            offsets.has(at) || hidden.contains(at.topic()) ? null : synced.get(key(group, at));
                     if (last != null) {
                         toStore.put(key(group, at), last.with(State.GONE));
                     }

@@ -156,10 +156,22 @@ final class StopCommands {
     private void drain(Stop stop, StopRequest request, Supplier<List<LocalTopic>> selection, List<String> warnings) {
         Set<String> settled =
                 stop.results().stream().map(TopicResult::topic).collect(Collectors.toCollection(HashSet::new));
+        Set<String> draining = new HashSet<>();
         Supplier<List<LocalTopic>> open = () -> {
             List<LocalTopic> topics = new ArrayList<>();
             for (LocalTopic topic : selection.get()) {
+                if (topic.desired() == Desired.STOPPED
+                        && !topic.permits().contains(Permit.DRAIN)
+                        && draining.contains(topic.name())
+                        && settled.add(topic.name())) {
+                    stop.results()
+                            .add(TopicStarter.result(
+                                    topic.name(),
+                                    MirrorError.INVALID_CLUSTER_MIRROR_STATE.code(),
+                                    "it was not drained: another command stopped it meanwhile; see its receipt"));
+                }
                 if (!settled.contains(topic.name()) && admit(stop, topic)) {
+                    draining.add(topic.name());
                     topics.add(topic);
                 } else {
                     settled.add(topic.name());
@@ -217,9 +229,22 @@ final class StopCommands {
         List<LocalTopic> topics =
                 selected.stream().filter(topic -> admit(stop, topic)).toList();
         stop.already().forEach(topic -> stop.results().add(new TopicResult(topic, (short) 0, "it is stopped already")));
-        BiConsumer<Map<MirrorPart, EndOffsets.End>, List<String>> report = (ends, found) -> {
+        BiConsumer<Map<MirrorPart, EndOffsets.End>, Set<String>> report = (ends, sourceTopics) -> {
             if (!stop.answer().isDone()) {
-                warnings.addAll(found);
+                Set<String> others = new TreeSet<>(request.covered(sourceTopics));
+                for (String name : List.copyOf(others)) {
+                    if (stop.permits().contains(Permit.DRAIN)
+                            && mirror.cluster().topic(name).isEmpty()
+                            && mirror.covers(name)) {
+                        others.remove(name);
+                        stop.results()
+                                .add(new TopicResult(
+                                        name,
+                                        (short) 0,
+                                        "is new on the source; would be mirrored first, then drained"));
+                    }
+                }
+                warnings.addAll(unmirrored(request, others));
                 topics.forEach(topic -> stop.results()
                         .add(new TopicResult(
                                 topic.name(),
@@ -228,8 +253,12 @@ final class StopCommands {
                 stop.answer().complete(stop.results());
             }
         };
-        Runnable unreachable = () -> report.accept(
-                Map.of(), List.of("the source did not respond; a stop works without it, a drain does not"));
+        Runnable unreachable = () -> {
+            if (!stop.answer().isDone()) {
+                warnings.add("the source did not respond; a stop works without it, a drain does not");
+                report.accept(Map.of(), Set.of());
+            }
+        };
         mirror.turns().after(DRY_RUN_MS, unreachable);
         running.source()
                 .metadata(
@@ -241,7 +270,7 @@ final class StopCommands {
                                 topics.stream()
                                         .flatMap(topic -> running.of(topic.name()).stream())
                                         .toList(),
-                                ends -> report.accept(ends, unmirrored(request, SourceCluster.userTopics(metadata)))),
+                                ends -> report.accept(ends, SourceCluster.userTopics(metadata))),
                         failure -> unreachable.run());
     }
 
@@ -261,7 +290,12 @@ final class StopCommands {
         if (parts.stream().anyMatch(part -> mirror.local().openTransaction(part.id) >= 0)) {
             facts.add(drain ? "open transactions must end first" : "open transactions would be aborted");
         }
-        facts.addAll(running.receipts().differences(topic));
+        List<String> differences = running.receipts().differences(topic);
+        if (!differences.isEmpty()) {
+            facts.add("as of the last sync ("
+                    + (drain ? "a drain syncs again" : "a stop advances group offsets whose records have arrived since")
+                    + "): " + String.join("; ", differences));
+        }
         return String.join("; ", facts);
     }
 

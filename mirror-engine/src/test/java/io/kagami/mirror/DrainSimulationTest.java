@@ -83,11 +83,38 @@ class DrainSimulationTest {
         world.source.produce(world.source.topics.get("t0").partitions.get(1));
         world.source.produce(world.source.create("t1", 1).partitions.get(0));
         world.source.create("other", 1);
+        assertThat(stop(30_000, () -> {}, Permit.DRAIN, Permit.DRY_RUN).topics())
+                .extracting(TopicResult::topic)
+                .containsExactlyInAnyOrder("t0", "t1");
         MirrorResponse response = stop(30_000, () -> {}, Permit.DRAIN);
         assertThat(response.topics()).hasSize(2).allMatch(result -> result.errorCode() == 0);
         assertThat(response.warnings()).containsExactly("source topic other is not mirrored: it was not started");
         world.claims.checkDrained("t0", "");
         world.claims.checkDrained("t1", "");
+    }
+
+    @Test
+    void offsetsThatAMissingTopicAclHidesAreNotReportedAsGone() {
+        world.source.groups.commit("g", "t0", 0, 1, 0);
+        world.run(70_000);
+        world.source.metadataError = Errors.TOPIC_AUTHORIZATION_FAILED;
+        world.source.groups.committed.get("g").clear();
+        world.run(70_000);
+        assertThat(describe().syncs().toString())
+                .contains("without a DESCRIBE ACL")
+                .doesNotContain("gone");
+        world.source.metadataError = Errors.NONE;
+        world.run(70_000);
+        assertThat(describe().syncs().toString()).contains("gone");
+    }
+
+    @Test
+    void aDrainThatAFailoverOvertakesFails() {
+        TopicResult result = stop(60_000, () -> world.command(Desired.STOPPED, "t0"), Permit.DRAIN)
+                .topics()
+                .get(0);
+        assertThat(result.errorCode()).isNotZero();
+        assertThat(result.errorMessage()).contains("another command stopped it");
     }
 
     @Test

@@ -26,30 +26,30 @@ class MutantTest {
             mutant(
                     "an empty throttled response counts as a measurement",
                     "Z, a lag",
-                    1,
+                    14,
                     in(SourceFetcher.class, "body.throttleTimeMs() > 0 && body.responses().isEmpty()", "false")),
             mutant(
                     "a drain trusts the partitions that it knows",
                     "A, after a drain",
-                    1,
+                    672,
                     in(DrainRun.class, "onSource.partitions().size() != parts.size()", "false"),
                     in(DrainRun.class, "source.partitions(topic.name()) > topic.partitions()", "false")),
             mutant(
                     "checksums of batches are not looked at",
                     "B, every",
-                    4,
+                    2,
                     in(DataPath.class, "BatchWalker.walk(batches, true)", "BatchWalker.walk(batches, false)")),
             mutant(
                     "an answer is appended wherever the log ends",
                     "D, no offset",
-                    31,
+                    1669,
                     in(SimBroker.class, "log.end != expectedEndOffset", "false"),
                     in(DataPath.class, "walk.firstOffset() != asked.offset()", "false"),
                     in(Fetchers.class, "|| part.appendsInFlight > 0", "")),
             mutant(
                     "epochs of batches are not held against the leader's",
                     "B, every",
-                    9,
+                    1,
                     in(BatchRules.class, "walk.maxEpoch() > facts.metadataEpoch()", "false"),
                     in(BatchRules.class, "fence.action() == Action.FAIL", "false"),
                     in(BatchRules.class, "fence.action() == Action.FENCE", "false"),
@@ -57,13 +57,13 @@ class MutantTest {
             mutant(
                     "only the last batch's epoch is looked at",
                     "B, every",
-                    9,
+                    1,
                     in(BatchWalker.class, "epoch >= 0 && epoch < maxEpoch", "false"),
                     in(BatchRules.class, "walk.maxEpoch()", "walk.lastEpoch()")),
             mutant(
                     "a late answer is appended by a mirror that is closed",
                     "W, one writer",
-                    12,
+                    29,
                     in(SourceFetcher.class, "used != connection || closed", "used != connection"),
                     in(SourceFetcher.class, "parts.clear();\n        if (connection != null) {", "if (false) {"),
                     in(SourceCluster.class, "        client.close();", "")),
@@ -78,22 +78,22 @@ class MutantTest {
             mutant(
                     "after an unclean election only replicas in sync are awaited",
                     "M, no replica",
-                    596,
+                    58,
                     in(Convergence.class, "replicasApart(part.id, all)", "replicasApart(part.id, false)")),
             mutant(
                     "a failed partition goes on without alignment",
                     "S, states",
-                    9,
+                    2,
                     in(Lifecycle.class, "s.previous() == MIRRORING\n", "true\n")),
             mutant(
                     "the cluster id is looked at only once",
                     "B, every",
-                    5,
+                    7,
                     in(SourceCluster.class, "clusterId.equals(pinned)", "answeredAtMs >= 0")),
             mutant(
                     "the topic id is not looked at",
                     "B, every",
-                    27,
+                    22,
                     in(
                             SourceCluster.class,
                             "return now.equals(Uuid.ZERO_UUID)",
@@ -101,7 +101,7 @@ class MutantTest {
             mutant(
                     "a cut has no entry in the ledger",
                     "R, what",
-                    2,
+                    1,
                     in(
                             Convergence.class,
                             ".thenCompose(salvaged -> mirror.ledger().add(entry(part, plan, at, salvaged)))",
@@ -126,7 +126,7 @@ class MutantTest {
             mutant(
                     "a partition is fetched on while it is paused",
                     "S, states",
-                    6,
+                    15,
                     in(
                             Mirror.class,
                             "fetchers.stop(part);\n            part.quiescing = true;",
@@ -142,12 +142,12 @@ class MutantTest {
             mutant(
                     "state epochs are not compared",
                     "S, states",
-                    81,
+                    119,
                     in(SimBroker.class, "epoch != expectedStateEpoch", "false")),
             mutant(
                     "a command that the state forbids is answered with success",
                     "S, states",
-                    1,
+                    3,
                     in(
                             MirrorCommands.class,
                             "MirrorError.INVALID_CLUSTER_MIRROR_STATE.code(), \"it is stopped\"",
@@ -155,9 +155,9 @@ class MutantTest {
             mutant(
                     "committed offsets are bound by the log end",
                     "C, committed",
-                    178,
+                    260,
                     in(OffsetCommits.class, "log.highWatermark()", "log.endOffset()")),
-            mutant("committed offsets go back", "C, committed", 65, in(GroupRules.class, "ahead && changed", "ahead")),
+            mutant("committed offsets go back", "C, committed", 28, in(GroupRules.class, "ahead && changed", "ahead")),
             mutant(
                     "the log start follows beyond the log end",
                     "log start past",

@@ -98,6 +98,17 @@ class RetentionSimulationTest {
     }
 
     @Test
+    void theShorterDefaultOfAnExcludedKeyDeletesNothing() {
+        world.source.defaults.put(RETENTION, "5000");
+        world.configs.put("topic.properties.exclude", "retention.*");
+        begin();
+        assertThat(world.broker.cleaning).doesNotContainKey("t0");
+        world.broker.configs.put("t0", Map.of(RETENTION, "2000"));
+        world.run(70_000);
+        assertThat(world.broker.cleaning).containsKey("t0");
+    }
+
+    @Test
     void aDefaultSourceHasNoDifferenceAndItsLogStartIsFollowed() {
         begin();
         deleteAllOnSource();

@@ -35,6 +35,7 @@ final class SimSource {
     final Map<String, String> defaults = new TreeMap<>();
 
     Errors configsError = Errors.NONE;
+    Errors metadataError = Errors.NONE;
     final SimSourceGroups groups = new SimSourceGroups();
     /** Null when it cannot have mirrors. */
     Function<DescribeClusterMirrorsRequest, DescribeClusterMirrorsResponse> mirrors;
@@ -176,7 +177,7 @@ final class SimSource {
                     SimSourceLog log = topic.partitions.get(p);
                     infos.add(new PartitionInfo(p, (short) 0, log.leader, log.epoch - staleEpochs));
                 }
-                told.put(name, new ClusterMetadata.Topic(name, topic.id, false, (short) 0, infos));
+                told.put(name, new ClusterMetadata.Topic(name, topic.id, false, metadataError.code(), infos));
             }
         });
         return new ClusterMetadata(clusterId, 1, nodes, told, staleEpochs == 0);

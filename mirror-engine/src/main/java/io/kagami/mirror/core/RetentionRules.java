@@ -78,6 +78,17 @@ public final class RetentionRules {
                 .noneMatch(change -> change.action() != Action.HELD && CLEANING_KEYS.contains(change.key()));
     }
 
+    /** Whether a key that is excluded from the sync and not set on the topic has a broker default that could remove records which the source keeps. */
+    public static boolean defaultRemovesMore(DestinationConfigs topic, EffectiveConfigs source) {
+        return CLEANING_KEYS.stream()
+                .filter(key -> topic.excluded().test(key)
+                        && !topic.overrides().containsKey(key)
+                        && source.values().containsKey(key))
+                .anyMatch(key -> key.equals(RETENTION_MS) || key.equals(RETENTION_BYTES)
+                        ? ConfigRules.loss(key, source.values().get(key), topic.value(key)) != null
+                        : !source.values().get(key).equals(topic.value(key)));
+    }
+
     /** The values by which the topic is cleaned now. */
     public static Map<String, String> cleaningValues(DestinationConfigs topic) {
         Map<String, String> values = new TreeMap<>();
