@@ -192,6 +192,7 @@ final class StopCommands {
                             "it was not drained in " + request.timeoutMs() / 1000 + " s and is still mirrored: "
                                     + reason)));
             warnings.addAll(unmirrored(request, result.sourceTopics()));
+            result.drained().forEach(topic -> deletedEarlier(topic).ifPresent(warnings::add));
             if (!result.drained().isEmpty()
                     && !mirror.ledger().count(mirror.name()).isEmpty()) {
                 warnings.add("a drain does not undo earlier losses, and this mirror's ledger has "
@@ -201,6 +202,22 @@ final class StopCommands {
         });
         drains.put(stop.answer(), run);
         run.start();
+    }
+
+    /** A warning if the destination's retention has deleted records that the source still had at the last fetch. */
+    private Optional<String> deletedEarlier(String topic) {
+        List<String> ranges = new ArrayList<>();
+        for (MirrorPart part : running.of(topic)) {
+            mirror.local()
+                    .position(part.id)
+                    .filter(at -> part.sourceStart >= 0 && at.startOffset() > part.sourceStart)
+                    .ifPresent(at -> ranges.add("[" + part.sourceStart + ", " + at.startOffset() + ") of partition "
+                            + part.id.partition()));
+        }
+        return ranges.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        "topic " + topic + " starts later than on the source; it lacks the offsets " + some(ranges));
     }
 
     List<MirrorSync> drains() {

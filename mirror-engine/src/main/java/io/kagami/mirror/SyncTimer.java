@@ -120,7 +120,8 @@ final class SyncTimer {
 
     private void ended(Outcome outcome) {
         running = false;
-        boolean news = outcome.error() != null && !outcome.error().equals(last.error());
+        // Logged once per outage: the text varies between rounds, and describe has the current one.
+        boolean news = outcome.error() != null && last.error() == null;
         last = outcome;
         if (outcome.error() == null) {
             successMs = mirror.turns().elapsedMs();

@@ -118,6 +118,15 @@ class DrainSimulationTest {
     }
 
     @Test
+    void aDrainNamesRecordsThatOnlyTheDestinationHasDeleted() {
+        world.broker.logs.values().forEach(copy -> copy.start = 1);
+        assertThat(stop(30_000, () -> {}, Permit.DRAIN).warnings())
+                .singleElement()
+                .asString()
+                .contains("lacks the offsets [0, 1) of partition 0");
+    }
+
+    @Test
     void pausingCancelsADrain() {
         assertThat(stop(3_600_000, () -> world.command(Desired.PAUSED, "t0"), Permit.DRAIN)
                         .topics()
