@@ -16,13 +16,10 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code --create}, {@code --list} and {@code --describe} name each connection fault, and the mirror recovers when its cause is gone. */
-@Execution(ExecutionMode.CONCURRENT)
 class ConnectionFaultsIT {
     @AutoClose
     private static SecuredKafka source;

@@ -24,14 +24,11 @@ import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kagami, its command line and its demo connect to Apache Kafka 4.4.0 with every store format and SASL mechanism. */
-@Execution(ExecutionMode.CONCURRENT)
 class SecuredSourceIT {
     private static final String OAUTH_PACKAGE = "org.apache.kafka.common.security.oauthbearer.";
     private static final String TOKEN_URL = "sasl.oauthbearer.token.endpoint.url";

@@ -84,7 +84,7 @@ public final class RetentionRules {
                 .filter(key -> topic.excluded().test(key)
                         && !topic.overrides().containsKey(key)
                         && source.values().containsKey(key))
-                .anyMatch(key -> key.equals(RETENTION_MS) || key.equals(RETENTION_BYTES)
+                .anyMatch(key -> (key.equals(RETENTION_MS) || key.equals(RETENTION_BYTES))
                         ? ConfigRules.loss(key, source.values().get(key), topic.value(key)) != null
                         : !source.values().get(key).equals(topic.value(key)));
     }
