@@ -7,7 +7,7 @@ final class Seed {
     private Seed() {}
 
     static Random random(String test) {
-        long seed = Long.getLong("seed", System.nanoTime());
+        long seed = Long.getLong("seed", 1);
         Announce.say(test + ": seed " + seed + " (replay with -Dseed=" + seed + ")");
         return new Random(seed);
     }

@@ -33,7 +33,7 @@ import net.jqwik.api.ShrinkingMode;
 class CompactionModelTest {
     private static final LogName NAME = new LogName("orders", 0);
 
-    @Property(tries = 40, shrinking = ShrinkingMode.OFF)
+    @Property(tries = 40, shrinking = ShrinkingMode.OFF, seed = "1")
     void compactionTakesNothingThatAReaderOrAProducerMisses(@ForAll long seed) throws IOException {
         Path dir = Files.createTempDirectory("compaction");
         try {

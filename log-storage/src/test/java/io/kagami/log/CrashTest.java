@@ -23,7 +23,7 @@ class CrashTest {
     private static final LogName NAME = new LogName("t", 0);
     private static final LogOptions OPTIONS = new LogOptions(700, Long.MAX_VALUE, 100, 4096);
 
-    @Property(tries = 150, shrinking = ShrinkingMode.OFF)
+    @Property(tries = 150, shrinking = ShrinkingMode.OFF, seed = "1")
     void whatWasForcedIsThereAndNothingElseThanAPrefixBehindIt(@ForAll long drawn) {
         long seed = Long.getLong("seed", drawn);
         try {

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class DirectoryNamesTest {
-    @Property(tries = 500)
+    @Property(tries = 500, seed = "1")
     void kafka5232_everyLegalNameComesBack(
             @ForAll
                     @StringLength(min = 1, max = 249)

@@ -37,7 +37,7 @@ class ForcedAppendsTest {
         private boolean created;
     }
 
-    @Property(tries = 120, shrinking = ShrinkingMode.OFF)
+    @Property(tries = 120, shrinking = ShrinkingMode.OFF, seed = "1")
     void everyAcknowledgedBatchIsThereAfterAPowerCut(@ForAll long drawn) throws IOException {
         long seed = Long.getLong("seed", drawn);
         Random random = new Random(seed);

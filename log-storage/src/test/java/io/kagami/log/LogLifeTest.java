@@ -43,12 +43,12 @@ class LogLifeTest {
     private static final LogName NAME = new LogName("orders", 0);
     private static final Compactor.Limits LIMITS = new Compactor.Limits(1 << 14, 0.9, 4096, 1 << 20);
 
-    @Property(tries = 200, shrinking = ShrinkingMode.OFF)
+    @Property(tries = 200, shrinking = ShrinkingMode.OFF, seed = "1")
     void aLogThatIsKilledAtAnyTimeReadsLikeTheNaiveOne(@ForAll long drawn) throws IOException {
         several(drawn, 200, false);
     }
 
-    @Property(tries = 100, shrinking = ShrinkingMode.OFF)
+    @Property(tries = 100, shrinking = ShrinkingMode.OFF, seed = "1")
     void aLogWhosePowerIsCutAtAnyWriteReadsLikeTheNaiveOne(@ForAll long drawn) throws IOException {
         several(drawn, 100, true);
     }

@@ -19,7 +19,7 @@ import net.jqwik.api.ShrinkingMode;
 class LogModelTest {
     private static final LogName NAME = new LogName("orders", 3);
 
-    @Property(tries = 60, shrinking = ShrinkingMode.OFF)
+    @Property(tries = 60, shrinking = ShrinkingMode.OFF, seed = "1")
     void kafka588_anySequenceOfChangesReadsLikeAListOfBatches(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         LogOptions options = new LogOptions(

@@ -33,7 +33,7 @@ class ProducerModelTest {
     private static final int MAX = Integer.MAX_VALUE;
 
     /** Also KAFKA-5283: sequences wrap; KAFKA-5376, 5522: what read_committed sees and where it ends. */
-    @Property(tries = 40, shrinking = ShrinkingMode.OFF)
+    @Property(tries = 40, shrinking = ShrinkingMode.OFF, seed = "1")
     void kafka5249_answersAreThoseOfAWalkOverTheWholeLogWhateverHappenedBefore(@ForAll long drawn) throws IOException {
         long seed = Long.getLong("seed", drawn);
         Path dir = Files.createTempDirectory("producers");

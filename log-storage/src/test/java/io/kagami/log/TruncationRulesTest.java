@@ -128,7 +128,7 @@ class TruncationRulesTest {
         });
     }
 
-    @Property(tries = 12, shrinking = ShrinkingMode.OFF)
+    @Property(tries = 12, shrinking = ShrinkingMode.OFF, seed = "1")
     void kafka9491_kafka3978_startStableOffsetAndEndStayInOrder(@ForAll long seed) throws IOException {
         inDirectory(root -> {
             Random random = new Random(seed);

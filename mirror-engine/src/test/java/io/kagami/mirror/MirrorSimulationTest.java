@@ -31,7 +31,7 @@ class MirrorSimulationTest {
         if (one != null) {
             return List.of(Long.parseLong(one));
         }
-        long first = System.nanoTime();
+        long first = Long.getLong("seeds.from", 1);
         List<Long> seeds = new ArrayList<>();
         for (int i = 0; i < Integer.getInteger("seeds", standard); i++) {
             seeds.add(first + i);

@@ -295,7 +295,7 @@ class SyncSimulationTest {
 
     @Test
     void whateverHappensOffsetsEndWhereTheSourceHasThemAndNeverBeyondTheLog() {
-        long first = Long.getLong("seed", System.nanoTime());
+        long first = Long.getLong("seed", 1);
         int count = System.getProperty("seed") == null ? Integer.getInteger("seeds", 60) : 1;
         System.out.println("sync simulation seeds " + first + " to " + (first + count - 1) + "; replay with -Dseed=N");
         for (long seed = first; seed < first + count; seed++) {

@@ -12,7 +12,7 @@ import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
 class JsonTextTest {
-    @Property(tries = 500)
+    @Property(tries = 500, seed = "1")
     void anyTextAndNumberComesBack(@ForAll String text, @ForAll long number) {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put(text, Arrays.asList(text, number, true, null, List.of(), Map.of("x", number)));

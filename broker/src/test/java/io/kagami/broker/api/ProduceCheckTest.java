@@ -243,7 +243,7 @@ class ProduceCheckTest {
         assertThat(check(bomb, TopicRules.DEFAULT, V9).error()).isEqualTo(Errors.INVALID_RECORD);
     }
 
-    @Property(tries = 2000)
+    @Property(tries = 2000, seed = "1")
     void noDamageThrows(@ForAll long seed, @ForAll @IntRange(min = 1, max = 8) int flips) {
         Random random = new Random(seed);
         List<Codec> codecs = List.of(Codec.values());

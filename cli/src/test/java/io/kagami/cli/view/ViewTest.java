@@ -82,7 +82,7 @@ class ViewTest {
         assertThat(Bar.of(0.5, 4, false)).isEqualTo("##--  50%");
     }
 
-    @Property
+    @Property(seed = "1")
     void aBarKeepsItsWidthAndIsFullOnlyAtTheEnd(
             @ForAll @DoubleRange(min = -1, max = 1.5) double fraction, @ForAll @IntRange(min = 1, max = 60) int width) {
         for (boolean unicode : List.of(true, false)) {

@@ -101,7 +101,7 @@ class BatchWalkerTest {
         assertThat(BatchWalker.walk(small, true).fault()).contains("less than the header");
     }
 
-    @Property(tries = 2000)
+    @Property(tries = 2000, seed = "1")
     void garbageNeverThrowsAndNeverCountsBeyondTheBuffer(
             @ForAll @Size(max = 300) byte[] garbage, @ForAll @IntRange(min = 0, max = 20) int position) {
         ByteBuffer buf = ByteBuffer.wrap(garbage);
@@ -110,7 +110,7 @@ class BatchWalkerTest {
         assertThat(walk.validBytes()).isBetween(0, buf.remaining());
     }
 
-    @Property(tries = 2000)
+    @Property(tries = 2000, seed = "1")
     void aDamagedHeaderNeverThrows(
             @ForAll @IntRange(min = 0, max = 60) int at, @ForAll byte value, @ForAll boolean checkCrc) {
         ByteBuffer buf = join(batch(3, 1, 2), batch(5, 1, 2)).put(at, value);

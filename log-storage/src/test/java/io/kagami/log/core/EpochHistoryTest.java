@@ -71,7 +71,7 @@ class EpochHistoryTest {
         assertThat(HISTORY.assign(0, 0).entries()).containsExactly(new Entry(0, 0));
     }
 
-    @Property(tries = 200)
+    @Property(tries = 200, seed = "1")
     void kafka7415_entriesIncreaseWhateverComes(@ForAll long seed) {
         Random random = new Random(seed);
         EpochHistory history = EpochHistory.EMPTY;

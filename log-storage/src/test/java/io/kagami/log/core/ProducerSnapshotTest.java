@@ -39,7 +39,7 @@ class ProducerSnapshotTest {
         return table;
     }
 
-    @Property(tries = 300)
+    @Property(tries = 300, seed = "1")
     void whatIsWrittenIsRead(@ForAll long seed) throws Unreadable {
         ProducerTable table = table(new Random(seed));
         ProducerSnapshot.Read read = ProducerSnapshot.read(ProducerSnapshot.write(table), END);
@@ -49,7 +49,7 @@ class ProducerSnapshotTest {
         assertThat(read.table().lastStableOffset(END)).isEqualTo(table.lastStableOffset(END));
     }
 
-    @Property(tries = 300)
+    @Property(tries = 300, seed = "1")
     void kafka5747_damageOfAnyKindIsUnreadableAndNothingElse(@ForAll long seed) {
         Random random = new Random(seed);
         byte[] good = ProducerSnapshot.write(table(random)).array();

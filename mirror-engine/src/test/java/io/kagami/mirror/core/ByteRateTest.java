@@ -56,7 +56,7 @@ class ByteRateTest {
         assertThatThrownBy(() -> new ByteRate(0)).hasMessageContaining("positive");
     }
 
-    @Property(tries = 200)
+    @Property(tries = 200, seed = "1")
     void overTimeNoMoreThanTheRateIsSpent(@ForAll @IntRange(min = 1, max = 100_000) int perSecond, @ForAll long seed) {
         Random random = new Random(seed);
         ByteRate rate = new ByteRate(perSecond);

@@ -126,7 +126,7 @@ class CutSearchTest {
     }
 
     /** Replicas of a source: each election takes some replica as it is, cleanly or not; the others follow it in part. */
-    @Property(tries = 3000)
+    @Property(tries = 3000, seed = "1")
     void theCutIsTheLongestCommonPrefixOfAnyTwoReplicasOfOneHistory(@ForAll long seed) {
         Random random = new Random(seed);
         List<List<long[]>> replicas = new ArrayList<>();

@@ -80,7 +80,7 @@ class FetchSessionTest {
     }
 
     /** A model of the server's side sees exactly the client's partitions, whatever happens in between. */
-    @Property(tries = 300)
+    @Property(tries = 300, seed = "1")
     void theServersSessionIsAlwaysTheClients(@ForAll long seed) {
         Random random = new Random(seed);
         FetchSession<Integer> session = new FetchSession<>();

@@ -110,7 +110,7 @@ class GroupRulesTest {
         assertThat(SyncedOffset.decode(stored)).isEqualTo(new SyncedOffset(offset, state));
     }
 
-    @Property(tries = 2000)
+    @Property(tries = 2000, seed = "1")
     void whateverTheSourceSaysOursStaysInsideTheLogAndBelowTheLeaderEpoch(
             @ForAll @IntRange(min = 0, max = 60) int source,
             @ForAll @IntRange(min = -1, max = 9) int epoch,

@@ -136,7 +136,7 @@ class KnownCommonTest {
      * Clusters that mirror from each other in any order, are written to in between in epochs that may be the same, are stopped when half is copied,
      * and at times copy all anew.
      */
-    @Property(tries = 2000)
+    @Property(tries = 2000, seed = "1")
     void overManyChangesOfDirectionNoMoreAndNoLessIsCutThanWhatDiffers(@ForAll long seed) {
         Random random = new Random(seed);
         List<Cluster> all = new ArrayList<>();

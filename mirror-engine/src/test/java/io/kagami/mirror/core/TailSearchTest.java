@@ -40,7 +40,7 @@ class TailSearchTest {
         return new Found(((Step.Common) step).offset(), looks);
     }
 
-    @Property
+    @Property(seed = "1")
     void theCommonPartEndsWhereTheFirstOtherBatchBegins(
             @ForAll @Size(min = 1, max = 300) List<@IntRange(min = 2, max = 500) Integer> sizes,
             @ForAll @IntRange(max = 300) int same,

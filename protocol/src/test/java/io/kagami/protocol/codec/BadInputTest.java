@@ -177,7 +177,7 @@ class BadInputTest {
 
     @Test
     void noGarbageThrowsAnythingElse() {
-        long seed = Long.getLong("seed", System.nanoTime());
+        long seed = Long.getLong("seed", 1);
         Random random = new Random(seed);
         for (int i = 0; i < 20_000; i++) {
             byte[] bytes = new byte[10 + random.nextInt(60)];

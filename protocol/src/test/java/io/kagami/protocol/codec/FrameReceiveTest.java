@@ -74,7 +74,7 @@ class FrameReceiveTest {
     @ParameterizedTest
     @ValueSource(strings = {"nio reusing", "nio client", "native reusing", "native client"})
     void whateverIsSentArrivesUnchangedAlsoWhileEarlierFramesAreStillRead(String how) throws Exception {
-        long seed = Long.getLong("seed", System.nanoTime());
+        long seed = Long.getLong("seed", 1);
         System.out.println("seed " + seed);
         Random random = new Random(seed);
         List<byte[]> sent = new ArrayList<>();

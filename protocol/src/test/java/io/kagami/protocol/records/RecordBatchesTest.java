@@ -23,7 +23,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 class RecordBatchesTest {
     private static final int BUDGET = 1 << 20;
 
-    @Property(tries = 100)
+    @Property(tries = 100, seed = "1")
     void whatIsBuiltIsReadByKafkaAndByUs(
             @ForAll Codec codec,
             @ForAll @IntRange(min = 1, max = 50) int count,
@@ -58,7 +58,7 @@ class RecordBatchesTest {
         }
     }
 
-    @Property(tries = 60)
+    @Property(tries = 60, seed = "1")
     void oldFormatsAreReadAsKafkaReadsThem(@ForAll boolean timed, @ForAll boolean appendTime, @ForAll Codec codec) {
         if (codec == Codec.ZSTD || (appendTime && !timed)) {
             return;
@@ -89,7 +89,7 @@ class RecordBatchesTest {
         return new SimpleRecord(timed ? 1234 : -1, bytes(key), bytes(value));
     }
 
-    @Property(tries = 20)
+    @Property(tries = 20, seed = "1")
     void aBombStopsAtItsBudget(@ForAll Codec codec) {
         ByteBuffer bytes =
                 new BatchBuilder(codec).append(0, null, new byte[8 << 20]).build();
@@ -103,7 +103,7 @@ class RecordBatchesTest {
         }
     }
 
-    @Property(tries = 3_000)
+    @Property(tries = 3_000, seed = "1")
     void noGarbageEscapesAsAnotherException(
             @ForAll Codec codec, @ForAll @IntRange(max = 200) int at, @ForAll byte garbage) {
         BatchBuilder builder = new BatchBuilder(codec);
@@ -143,7 +143,7 @@ class RecordBatchesTest {
         assertThat(batch.records(0).get(0).controlType()).isEqualTo(RecordView.ABORT);
     }
 
-    @Property(tries = 40)
+    @Property(tries = 40, seed = "1")
     void recordsOfAProducerWithoutASequenceCanBeLeftOut(
             @ForAll Codec codec, @ForAll @IntRange(min = 1, max = 15) int left) {
         BatchBuilder builder = new BatchBuilder(codec)

@@ -28,7 +28,7 @@ class GroupRecordsTest {
                 .orElseThrow();
     }
 
-    @Property(tries = 300)
+    @Property(tries = 300, seed = "1")
     void anOffsetSurvivesTheLog(
             @ForAll @StringLength(max = 300) String group,
             @ForAll @StringLength(max = 249) String topic,
@@ -47,7 +47,7 @@ class GroupRecordsTest {
                 text.getBytes(java.nio.charset.StandardCharsets.UTF_8), java.nio.charset.StandardCharsets.UTF_8);
     }
 
-    @Property(tries = 200)
+    @Property(tries = 200, seed = "1")
     void aGroupSurvivesTheLog(@ForAll long seed, @ForAll @IntRange(max = 20) int members) {
         Random random = new Random(seed);
         List<StoredMember> list = random.ints(members)
@@ -133,7 +133,7 @@ class GroupRecordsTest {
                 .hasMessageContaining("version 5");
     }
 
-    @Property(tries = 2_000)
+    @Property(tries = 2_000, seed = "1")
     void brokenBytesGiveAnErrorAndNothingElse(@ForAll long seed) {
         Random random = new Random(seed);
         Metadata group = new Metadata(

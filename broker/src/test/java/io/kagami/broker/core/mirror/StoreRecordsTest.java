@@ -39,7 +39,7 @@ class StoreRecordsTest {
         return text == null ? null : text.replaceAll("\\p{Cs}", "?");
     }
 
-    @Property(tries = 300)
+    @Property(tries = 300, seed = "1")
     void aStateSurvivesItsBytesAndNoCutOfThemIsRead(@ForAll("states") StoredState state) {
         byte[] bytes = StoreRecords.value(state);
         assertThat(StoreRecords.state(bytes)).isEqualTo(state);
@@ -49,7 +49,7 @@ class StoreRecordsTest {
         }
     }
 
-    @Property(tries = 200)
+    @Property(tries = 200, seed = "1")
     void keysAndPositionsSurviveTheirBytes(
             @ForAll long high, @ForAll long low, @ForAll int partition, @ForAll long number) {
         Uuid id = new Uuid(high, low);

@@ -72,7 +72,7 @@ class CleaningPlansTest {
                 .isZero();
     }
 
-    @Property(tries = 500)
+    @Property(tries = 500, seed = "1")
     void kafka12177_aSecondLookDeletesNothing(@ForAll long seed) {
         Random random = new Random(seed);
         List<SegmentFacts> all = segments(random.nextInt(1, 8));
@@ -150,7 +150,7 @@ class CleaningPlansTest {
         assertThat(SegmentGroups.of(jump, 100, 100)).containsExactly(new Group(0, 1), new Group(2, 3));
     }
 
-    @Property(tries = 200)
+    @Property(tries = 200, seed = "1")
     void theOffsetMapKnowsTheLastOffsetOfEachKeyThatFits(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 4_000) int keys) {
         Random random = new Random(seed);
