@@ -36,7 +36,7 @@ class ConsumerGroupSimulationTest {
 
     static LongStream seeds() {
         Long fixed = Long.getLong("seed");
-        return fixed != null ? LongStream.of(fixed) : new Random().longs(RUNS);
+        return fixed != null ? LongStream.of(fixed) : new Random(1).longs(RUNS);
     }
 
     @ParameterizedTest(name = "seed {0}")

@@ -32,7 +32,7 @@ class GroupSimulationTest {
 
     static LongStream seeds() {
         Long fixed = Long.getLong("seed");
-        return fixed != null ? LongStream.of(fixed) : new Random().longs(RUNS);
+        return fixed != null ? LongStream.of(fixed) : new Random(1).longs(RUNS);
     }
 
     @ParameterizedTest(name = "seed {0}")

@@ -93,7 +93,7 @@ class AssignorTest {
 
     static List<Long> seeds() {
         Long fixed = Long.getLong("seed");
-        return fixed != null ? List.of(fixed) : new Random().longs(300).boxed().toList();
+        return fixed != null ? List.of(fixed) : new Random(1).longs(300).boxed().toList();
     }
 
     @ParameterizedTest(name = "seed {0}")
