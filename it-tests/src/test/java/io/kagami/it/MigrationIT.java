@@ -43,8 +43,9 @@ class MigrationIT {
                 "LogAppendTime");
         try (SourceKafka source =
                         SourceKafka.start("migration", new SourceKafka.Spec(Sources.NEWEST, 1, settings, "512m"));
-                KagamiProcess kagami =
-                        KagamiProcess.start("migration", Map.of("mirror.metadata.refresh.interval.ms", "60000"));
+                KagamiProcess kagami = KagamiProcess.start(
+                        "migration",
+                        Map.of("mirror.metadata.refresh.interval.ms", "60000", "log.retention.ms", "604800000"));
                 Admin admin = Fill.admin(source.bootstrap())) {
             try {
                 migrate(source.bootstrap(), admin, kagami);

@@ -10,6 +10,7 @@ import io.kagami.mirror.core.FetchSession.Slot;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.codec.MalformedFrame;
+import io.kagami.protocol.records.RecordSlices;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -386,7 +387,8 @@ final class SourceFetcher {
             for (FetchResponseData.FetchableTopicResponse topic : body.responses()) {
                 String name = topic.topicId().equals(Uuid.ZERO_UUID) ? topic.topic() : names.get(topic.topicId());
                 for (FetchResponseData.PartitionData data : topic.partitions()) {
-                    boolean records = data.records() != null && data.records().sizeInBytes() > 0;
+                    boolean records =
+                            data.records() != null && RecordSlices.of(data).remaining() > 0;
                     anyRecords |= records;
                     if (!records && data.errorCode() == 0 && data.preferredReadReplica() >= 0) {
                         source.onRedirect();
