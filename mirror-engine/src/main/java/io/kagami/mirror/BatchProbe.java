@@ -84,6 +84,8 @@ final class BatchProbe {
             Walk walk = BatchWalker.walk(batches, true);
             if (isOutOfRange(data)) {
                 beyond.accept(data);
+            } else if (!batches.hasRemaining() && data.highWatermark() >= next) {
+                then.accept(new Outcome.Compared(base, next, Verdict.UNKNOWN));
             } else if (!batches.hasRemaining()) {
                 // A log that ends at this offset looks like a lagging high watermark. The next offset tells them apart.
                 source.probes().read(id, next, ours.remaining(), beyond, failed);

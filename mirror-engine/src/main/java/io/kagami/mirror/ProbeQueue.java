@@ -13,6 +13,10 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -27,6 +31,9 @@ final class ProbeQueue {
     /** The fetch wait of each attempt. The first is 0 because a read at the high watermark would block the connection for that long. */
     private static final List<Integer> WAITS_MS = List.of(0, 2_000, 10_000);
 
+    /** The ListOffsets timestamp of the first offset that is not in tiered storage only (KIP-405). */
+    private static final long EARLIEST_LOCAL = -4;
+
     private final MirrorContext mirror;
     private final SourceCluster source;
     /** By broker id; only brokers with unfinished reads. */
@@ -40,6 +47,15 @@ final class ProbeQueue {
             int attempt,
             Consumer<PartitionData> ok,
             Consumer<String> failed) {
+        boolean isLastAttempt() {
+            return attempt + 1 == WAITS_MS.size();
+        }
+
+        void failEmpty() {
+            failed.accept("the source returns no records at offset " + offset
+                    + ", below its high watermark; if it uses tiered storage, check its remote store");
+        }
+
         Read withLongerWait() {
             return new Read(key, offset, leaderEpoch, bytes, attempt + 1, ok, failed);
         }
@@ -54,7 +70,7 @@ final class ProbeQueue {
      * Reads the batch at an offset. Exactly one of the consumers runs.
      *
      * @param bytes the expected size of the batch
-     * @param ok receives records, OFFSET_OUT_OF_RANGE, or no records if the offset is not below the high watermark; valid only during the call
+     * @param ok receives records, OFFSET_OUT_OF_RANGE, or no records if there are none between the offset and the high watermark; valid only during the call
      */
     void read(MirrorPartition id, long offset, int bytes, Consumer<PartitionData> ok, Consumer<String> failed) {
         SourceCluster.Leader leader = source.leader(id.topic(), id.partition());
@@ -153,6 +169,8 @@ final class ProbeQueue {
             } else if (data.preferredReadReplica() >= 0) {
                 source.onRedirect();
                 onEmpty(read);
+            } else if (read.offset() < data.highWatermark() && read.isLastAttempt()) {
+                checkForHole(read);
             } else if (data.highWatermark() < 0 || read.offset() < data.highWatermark()) {
                 onEmpty(read);
             } else {
@@ -161,14 +179,42 @@ final class ProbeQueue {
         }
 
         private void onEmpty(Read read) {
-            if (read.attempt() + 1 < WAITS_MS.size()) {
+            if (!read.isLastAttempt()) {
                 serial = true;
                 waiting.add(read.withLongerWait());
             } else {
-                read.failed()
-                        .accept("the source returns no records at offset " + read.offset()
-                                + ", below its high watermark; if it uses tiered storage, check its remote store");
+                read.failEmpty();
             }
+        }
+
+        /** Compaction and a truncation can leave a log without batches below its end. An empty response proves that only for offsets on the leader's own disk. */
+        private void checkForHole(Read read) {
+            ListOffsetsPartition partition = new ListOffsetsPartition()
+                    .setPartitionIndex(read.key().partition())
+                    .setCurrentLeaderEpoch(read.leaderEpoch())
+                    .setTimestamp(EARLIEST_LOCAL);
+            source.send(
+                    node,
+                    new ListOffsetsRequestData()
+                            .setReplicaId(-1)
+                            .setTopics(List.of(new ListOffsetsTopic()
+                                    .setName(read.key().topic())
+                                    .setPartitions(List.of(partition)))),
+                    reply -> {
+                        boolean local;
+                        try (reply) {
+                            local = ((ListOffsetsResponseData) reply.body())
+                                    .topics().stream()
+                                            .flatMap(topic -> topic.partitions().stream())
+                                            .anyMatch(row -> row.errorCode() == 0 && row.offset() <= read.offset());
+                        }
+                        if (local) {
+                            read.ok().accept(new PartitionData().setHighWatermark(read.offset() + 1));
+                        } else {
+                            read.failEmpty();
+                        }
+                    },
+                    failure -> read.failed().accept(SourceCluster.text(failure)));
         }
 
         private void onThrottled(Read read, int throttleMs) {

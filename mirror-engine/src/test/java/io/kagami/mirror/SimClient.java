@@ -237,7 +237,12 @@ final class SimClient implements ClusterClient {
                             .add(new ListOffsetsPartitionResponse()
                                     .setPartitionIndex(p.partitionIndex())
                                     .setErrorCode(error.code())
-                                    .setOffset(error != Errors.NONE ? -1 : latest ? log.end : log.start));
+                                    .setOffset(
+                                            error != Errors.NONE
+                                                    ? -1
+                                                    : latest || (p.timestamp() == -4 && source.remoteReadMs > 0)
+                                                            ? log.end
+                                                            : log.start));
                 });
                 body.topics().add(topic);
             });

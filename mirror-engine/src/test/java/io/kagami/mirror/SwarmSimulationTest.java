@@ -35,4 +35,9 @@ class SwarmSimulationTest {
             assertThat(zeroLags).as("lags of 0 that were checked").isGreaterThan(1000);
         }
     }
+
+    @Test
+    void aSourceLogThatEndsInAHoleDoesNotStallAlignment() {
+        assertThat(Swarm.run(16960).broker.appends).isPositive();
+    }
 }
