@@ -85,14 +85,15 @@ final class Descriptions {
     private static MirrorPartitionDescription partition(
             MirrorContext mirror, SourceCluster source, MirrorPart part, Optional<Stall> stall) {
         Optional<Position> at = mirror.local().position(part.id);
-        long measuredAt = measuredAtMs(part);
         long lag = lag(mirror, source, part);
+        boolean polled = lag < 0 && part.polledAtMs > measuredAtMs(part);
+        long measuredAt = polled ? part.polledAtMs : measuredAtMs(part);
         PartitionState state = part.shown();
         return new MirrorPartitionDescription(
                 part.id.partition(),
                 state == null ? "NONE" : state.phase().name(),
                 part.sourceStart,
-                part.sourceEnd,
+                polled ? part.polledEnd : part.sourceEnd,
                 at.map(Position::startOffset).orElse(-1L),
                 at.map(Position::endOffset).orElse(-1L),
                 lag,

@@ -1,10 +1,12 @@
 package io.kagami.mirror;
 
 import io.kagami.mirror.core.GroupDifference;
+import io.kagami.mirror.core.GroupRules;
 import io.kagami.mirror.core.SyncedOffset;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Standing;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
@@ -83,7 +85,7 @@ final class GroupComparison {
             for (At at : all) {
                 SyncedOffsets.Key key = new SyncedOffsets.Key(group, ids.get(at.topic()), at.partition());
                 SyncedOffset last = synced.get(key);
-                long offset = standing.offset(at);
+                long offset = offsetAfterStop(key, at, standing, last);
                 GroupDifference difference =
                         GroupDifference.of(last, offset, standing.subscribed().contains(at.topic()));
                 boolean named =
@@ -94,6 +96,21 @@ final class GroupComparison {
             }
         });
         return rows;
+    }
+
+    /** A stop advances a clamped offset over the records that have arrived since the sync. For an active topic, this predicts the result. */
+    private long offsetAfterStop(SyncedOffsets.Key key, At at, Standing standing, SyncedOffset last) {
+        long offset = standing.offset(at);
+        if (offset < 0
+                || GroupDifference.of(last, offset, standing.subscribed().contains(at.topic()))
+                        != GroupDifference.CLAMPED
+                || !mirror.covers(at.topic())) {
+            return offset;
+        }
+        return mirror.local()
+                .position(new MirrorPartition(mirror.name(), at.topic(), key.topicId(), at.partition()))
+                .map(log -> GroupRules.atStop(last, offset, true, log.endOffset(), OffsetCommits.range(log)))
+                .orElse(offset);
     }
 
     /** One sentence for each wanted kind of difference that the last comparison of these topics found. */

@@ -125,6 +125,9 @@ final class LagTimer {
                     ends.forEach((part, end) -> {
                         if (end.error() == null) {
                             polled.put(part, new Sample(end.offset(), nowMs));
+                            part.polledEnd = end.offset();
+                            part.polledAtMs =
+                                    mirror.turns().nowMs() - (mirror.turns().elapsedMs() - nowMs);
                         }
                     });
                 }),

@@ -32,7 +32,7 @@ final class LateEnds {
     /** Completes the figures of the topic's partitions as far as it can, then runs {@code then}, once. */
     void find(LocalTopic topic, List<MirrorPart> parts, Runnable then) {
         List<MirrorPart> unknown = parts.stream()
-                .filter(part -> (part.figures.sourceEnd() < 0 || part.figures.silent()) && part.failure == null)
+                .filter(part -> (part.figures.sourceEnd() < 0 || part.figuresStale) && part.failure == null)
                 .toList();
         if (unknown.isEmpty() || source.isForeign() || !source.isReachable()) {
             then.run();

@@ -113,6 +113,13 @@ final class MirrorPart {
     long sourceStart = -1;
     long sourceEnd = -1;
     long measuredAtMs = -1;
+    /** The source's end offset in the last ListOffsets poll, and the time of that request; -1 before the first. */
+    long polledEnd = -1;
+
+    long polledAtMs = -1;
+    /** Whether the stop began without a current end offset of the source. */
+    boolean figuresStale;
+
     long mirroredBytes;
     /** What a retention gap lost since this broker started, or null. */
     String gap;

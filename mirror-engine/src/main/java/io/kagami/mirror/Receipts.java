@@ -72,24 +72,30 @@ final class Receipts {
         }
         part.figuresOf = stopId;
         part.figures = StopFigures.UNKNOWN;
+        part.figuresStale = part.drainedAt == null && !Descriptions.isCurrent(mirror, part);
         if (part.drainedAt != null) {
             part.figures = part.drainedAt;
             part.drainedAt = null;
             return;
         }
         Optional<Position> local = mirror.local().position(part.id);
-        if (part.sourceEnd < 0 || local.isEmpty()) {
+        // A poll proves a backlog, but not its absence: a diverged log can have the same end offset.
+        boolean polled = local.isPresent()
+                && part.polledAtMs > Descriptions.measuredAtMs(part)
+                && part.polledEnd > local.get().endOffset();
+        long sourceEnd = polled ? part.polledEnd : part.sourceEnd;
+        if (sourceEnd < 0 || local.isEmpty()) {
             return;
         }
         Position at = local.get();
         long offsets = at.endOffset() - at.startOffset();
-        long measuredAtMs = Descriptions.measuredAtMs(part);
-        boolean hadAll = at.endOffset() >= part.sourceEnd;
+        long measuredAtMs = polled ? part.polledAtMs : Descriptions.measuredAtMs(part);
+        boolean hadAll = at.endOffset() >= sourceEnd;
         // of a partition that has failed or is paused nobody has asked since, and what made it fail may be missing
         // records
         boolean hasAll = hadAll && part.failure == null && part.wantFetch;
         part.figures = new StopFigures(
-                hadAll && !hasAll ? -1 : part.sourceEnd,
+                hadAll && !hasAll ? -1 : sourceEnd,
                 measuredAtMs,
                 hasAll ? Math.max(part.hadAllAtMs, measuredAtMs) : part.hadAllAtMs,
                 offsets == 0 ? -1 : (double) at.sizeInBytes() / offsets,

@@ -156,6 +156,11 @@ final class StopCommands {
     private void drain(Stop stop, StopRequest request, Supplier<List<LocalTopic>> selection, List<String> warnings) {
         Set<String> settled =
                 stop.results().stream().map(TopicResult::topic).collect(Collectors.toCollection(HashSet::new));
+        selection.get().stream()
+                .filter(topic ->
+                        topic.desired() == Desired.STOPPED && !topic.permits().contains(Permit.DRAIN))
+                .forEach(topic -> warnings.add("topic " + topic.name()
+                        + " was stopped earlier without a drain, so it may lack records; see its receipt"));
         Set<String> draining = new HashSet<>();
         Supplier<List<LocalTopic>> open = () -> {
             List<LocalTopic> topics = new ArrayList<>();
@@ -307,11 +312,17 @@ final class StopCommands {
         if (parts.stream().anyMatch(part -> mirror.local().openTransaction(part.id) >= 0)) {
             facts.add(drain ? "open transactions must end first" : "open transactions would be aborted");
         }
+        List<String> failed = parts.stream()
+                .filter(part -> part.phase() == Phase.FAILED)
+                .map(part -> String.valueOf(part.id.partition()))
+                .toList();
+        if (!failed.isEmpty()) {
+            facts.add("partition " + some(failed) + " is FAILED");
+        }
         List<String> differences = running.receipts().differences(topic);
         if (!differences.isEmpty()) {
-            facts.add("as of the last sync ("
-                    + (drain ? "a drain syncs again" : "a stop advances group offsets whose records have arrived since")
-                    + "): " + String.join("; ", differences));
+            facts.add("as of the last sync" + (drain ? " (a drain syncs again)" : "") + ": "
+                    + String.join("; ", differences));
         }
         return String.join("; ", facts);
     }

@@ -210,4 +210,26 @@ class DrainSimulationTest {
                         .isPresent())
                 .isEqualTo(refused);
     }
+
+    @Test
+    void aPausedPartitionReportsItsLastPolledBacklogWhenTheSourceIsDown() {
+        world.command(Desired.PAUSED, "t0");
+        world.run(1_000);
+        long missing = produce();
+        world.run(10_000);
+        world.source.down.addAll(world.source.nodes.keySet());
+        world.run(10_000);
+        assertThat(describe().topics().get(0).partitions().get(0).sourceOffset())
+                .isEqualTo(log.end);
+        assertThat(stop(0, () -> {}).topics().get(0).errorMessage()).contains(missing + " record");
+    }
+
+    @Test
+    void aDrainWarnsOfATopicThatWasStoppedWithoutOne() {
+        stop(0, () -> {});
+        assertThat(stop(30_000, () -> {}, Permit.DRAIN).warnings())
+                .singleElement()
+                .asString()
+                .contains("t0 was stopped earlier without a drain");
+    }
 }

@@ -219,6 +219,7 @@ class GroupOffsetsSimulationTest {
         commitOnDestination("high", T0, 100_000);
         world.groups.subscriptions.put("high", Set.of("t0"));
         killSource();
+        assertThat(stop(T0, Permit.DRY_RUN)).doesNotContain("clamped");
         stop(T0);
         assertThat(offset("billing", T0)).isEqualTo(15);
         assertThat(offset("clamped", T0)).isEqualTo(beyond);
