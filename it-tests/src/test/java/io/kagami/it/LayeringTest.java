@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
@@ -36,6 +37,25 @@ class LayeringTest {
             "io.kagami.mirror", Set.of("io.kagami.protocol", "io.kagami.log"),
             "io.kagami.broker", Set.of("io.kagami.protocol", "io.kagami.log", "io.kagami.raft", "io.kagami.mirror"),
             "io.kagami.cli", Set.of("io.kagami.protocol"));
+
+    private static final String ENGINE = "io.kagami.mirror";
+
+    /** The engine's packages from top to bottom. Imports only go down. */
+    private static final List<String> ENGINE_LAYERS = Stream.of(
+                    ".runtime",
+                    ".coordinator",
+                    ".sync",
+                    ".leader",
+                    ".align",
+                    ".fetch",
+                    ".source",
+                    ".status",
+                    "",
+                    ".credentials",
+                    ".ports",
+                    ".core")
+            .map(ENGINE::concat)
+            .toList();
 
     private static final String RECORDS = "org.apache.kafka.common.record.internal..";
 
@@ -226,6 +246,56 @@ class LayeringTest {
                 })
                 .should()
                 .beFreeOfCycles()
+                .check(MAIN);
+    }
+
+    /** A total order also rules out cycles, including those through the root package. */
+    @Test
+    void enginePackagesImportOnlyDownwards() {
+        assertThat(MAIN.stream().filter(c -> inside(c, ENGINE)).map(JavaClass::getPackageName))
+                .hasSameElementsAs(ENGINE_LAYERS);
+        for (int layer = 1; layer < ENGINE_LAYERS.size(); layer++) {
+            noClasses()
+                    .that()
+                    .resideInAPackage(ENGINE_LAYERS.get(layer))
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(ENGINE_LAYERS.subList(0, layer).toArray(String[]::new))
+                    .check(MAIN);
+        }
+    }
+
+    @Test
+    void noEngineClassWritesTheFieldsOfAnotherTopLevelClass() {
+        noClasses()
+                .that()
+                .resideInAPackage(ENGINE + "..")
+                .should()
+                .setFieldWhere(describe(
+                        "the field belongs to another top-level class",
+                        access -> !outermost(access.getOriginOwner()).equals(outermost(access.getTargetOwner()))))
+                .check(MAIN);
+        fields().that()
+                .areDeclaredInClassesThat()
+                .resideInAPackage(ENGINE + "..")
+                .and()
+                .areNotFinal()
+                .should()
+                .bePrivate()
+                .check(MAIN);
+    }
+
+    @Test
+    void perMirrorWorkSeesPartitionsOnlyThroughTheStatusPackage() {
+        Set<String> partitionPorts = Set.of(ENGINE + ".ports.LocalPartitions", ENGINE + ".ports.MirrorJournal");
+        noClasses()
+                .that()
+                .resideInAnyPackage(ENGINE + ".coordinator", ENGINE + ".sync")
+                .should()
+                .dependOnClassesThat(resideInAnyPackage(ENGINE + ".leader", ENGINE + ".align", ENGINE + ".fetch")
+                        .or(describe(
+                                "give access to logs or partition states",
+                                c -> partitionPorts.contains(c.getFullName()))))
                 .check(MAIN);
     }
 

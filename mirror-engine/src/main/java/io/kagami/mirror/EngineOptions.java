@@ -52,7 +52,7 @@ public record EngineOptions(
     }
 
     /** These with what can change while mirrors run taken from others. */
-    EngineOptions with(EngineOptions live) {
+    public EngineOptions with(EngineOptions live) {
         return new EngineOptions(
                 live.refreshIntervalMs,
                 live.fetchersPerBroker,

@@ -14,17 +14,17 @@ import java.util.Map;
 import java.util.function.DoubleSupplier;
 
 /** The gauges that tell whether a mirror keeps up. The loop publishes a snapshot, which scrapes read on other threads. */
-final class LagMeters {
+public final class LagMeters {
     /**
      * The lag of some partitions.
      *
      * @param offsets a lower bound if any partition is unknown
      * @param caughtUpAtMs the oldest among the partitions
      */
-    record Lag(long offsets, int unknownPartitions, long caughtUpAtMs) {
+    public record Lag(long offsets, int unknownPartitions, long caughtUpAtMs) {
         static final Lag NONE = new Lag(0, 0, Long.MAX_VALUE);
 
-        Lag plus(Lag other) {
+        public Lag plus(Lag other) {
             return new Lag(
                     offsets + other.offsets,
                     unknownPartitions + other.unknownPartitions,
@@ -45,7 +45,7 @@ final class LagMeters {
     private final Map<String, Meter> topicMeters = new HashMap<>();
     private volatile Snapshot snapshot = new Snapshot(false, Lag.NONE, Map.of(), List.of());
 
-    LagMeters(MeterRegistry registry, Tags tags, Turns turns) {
+    LagMeters(MeterRegistry registry, Tags tags, MirrorExecutor executor) {
         this.registry = registry;
         this.tags = tags;
         meters.add(gauge("source.up", tags, "1 if the source responds, else 0", () -> snapshot.sourceUp() ? 1 : 0));
@@ -63,7 +63,7 @@ final class LagMeters {
                 "caught.up.age.seconds",
                 tags,
                 "seconds since the slowest partition was last caught up, or since this process began to mirror it",
-                () -> Math.max(0, turns.elapsedMs() - snapshot.total().caughtUpAtMs()) / 1000.0));
+                () -> Math.max(0, executor.elapsedMs() - snapshot.total().caughtUpAtMs()) / 1000.0));
         for (Stall reason : Stall.values()) {
             meters.add(gauge(
                     "stalled.partitions",
@@ -80,7 +80,7 @@ final class LagMeters {
                 .register(registry);
     }
 
-    void publish(boolean sourceUp, Map<String, Lag> topics, Collection<Stall> stalls) {
+    public void publish(boolean sourceUp, Map<String, Lag> topics, Collection<Stall> stalls) {
         Map<String, Lag> labelled = new HashMap<>();
         topics.forEach((topic, lag) -> {
             String label = topicMeters.containsKey(topic) || topicMeters.size() < MirrorMeters.TOPIC_TAGS_MAX

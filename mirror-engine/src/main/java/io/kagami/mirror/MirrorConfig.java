@@ -59,19 +59,19 @@ public record MirrorConfig(
     public record Syncs(TopicSelector groups, int groupsEveryMs, boolean destructiveConfigs) {}
 
     /** The entries of {@code topics.include} that are plain topic names. */
-    List<String> includedNames() {
+    public List<String> includedNames() {
         return filters.getOrDefault(MirrorKey.TOPICS_INCLUDE, List.of()).stream()
                 .filter(entry -> TopicSelector.plainName(entry) && !entry.equals(TopicSelector.ALL))
                 .toList();
     }
 
     /** Whether any security key beyond the protocol is set, so that the source may know the mirror as a principal with ACLs. */
-    boolean isSecured() {
+    public boolean isSecured() {
         return security.keySet().stream().anyMatch(key -> !key.equals(SecurityKeys.PROTOCOL));
     }
 
     /** Whether the source is reached as before: if not, its connections are made anew. */
-    boolean sameWay(MirrorConfig other) {
+    public boolean sameWay(MirrorConfig other) {
         return bootstrapServers.equals(other.bootstrapServers)
                 && Objects.equals(expectedClusterId, other.expectedClusterId)
                 && requestTimeoutMs == other.requestTimeoutMs
@@ -97,7 +97,7 @@ public record MirrorConfig(
         return new MirrorConfigReader(configs).read();
     }
 
-    static Refused invalid(List<String> problems) {
+    public static Refused invalid(List<String> problems) {
         return new Refused(
                 Errors.INVALID_CONFIG.code(), Printable.text("mirror configuration: " + String.join("; ", problems)));
     }

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * The thread {@code mirror-loop-NAME}. Its queue is bounded by what can be pending: one turn per request in flight, per append in
  * flight (both bounded by the byte budget), per timer of a partition, and per command of an operator.
  */
-public final class MirrorLoop implements Turns, AutoCloseable {
+public final class MirrorLoop implements MirrorExecutor, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MirrorLoop.class);
     private static final long ORIGIN_NANOS = System.nanoTime();
 
@@ -75,7 +75,7 @@ public final class MirrorLoop implements Turns, AutoCloseable {
         return Thread.currentThread() == thread;
     }
 
-    /** No further turns; does not wait. */
+    /** No further executor; does not wait. */
     public void shutdown() {
         executor.shutdown();
     }

@@ -19,9 +19,9 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class MirrorMeters {
     /** The loops beside the data. */
-    static final String GROUPS = "groups";
+    public static final String GROUPS = "groups";
 
-    static final String CONFIGS = "configs";
+    public static final String CONFIGS = "configs";
     private static final List<String> SYNCS = List.of(GROUPS, CONFIGS);
     static final int TOPIC_TAGS_MAX = 500;
     private static final int ERROR_TAGS_MAX = 100;
@@ -46,13 +46,13 @@ public final class MirrorMeters {
 
     private record TopicCounters(Counter bytes, Counter records, Counter batches) {}
 
-    MirrorMeters(MeterRegistry registry, String mirror, Turns turns) {
+    public MirrorMeters(MeterRegistry registry, String mirror, MirrorExecutor executor) {
         this.registry = registry;
         this.tags = Tags.of("mirror", mirror);
         this.gaps = counter("kagami.mirror.retention.gaps", tags, "retention gaps that were skipped");
         this.gapRecords = counter("kagami.mirror.retention.gap.offsets", tags, "offsets lost in retention gaps");
         this.groupOffsets = counter("kagami.mirror.group.offsets", tags, "committed offsets taken over");
-        SYNCS.forEach(sync -> syncMeter(sync, turns));
+        SYNCS.forEach(sync -> syncMeter(sync, executor));
         meters.add(Gauge.builder("kagami.mirror.groups", groupsFound, AtomicLong::get)
                 .description("groups of the source with offsets for topics of the mirror")
                 .tags(tags)
@@ -73,17 +73,17 @@ public final class MirrorMeters {
                     .tags(tags.and("state", phase.name()))
                     .register(registry));
         }
-        this.lag = new LagMeters(registry, tags, turns);
+        this.lag = new LagMeters(registry, tags, executor);
         meters.add(Gauge.builder(
                         "kagami.mirror.refresh.age.seconds",
                         refreshedAtMs,
-                        at -> at.get() < 0 ? Double.NaN : (turns.elapsedMs() - at.get()) / 1000.0)
+                        at -> at.get() < 0 ? Double.NaN : (executor.elapsedMs() - at.get()) / 1000.0)
                 .description("age of the last successful refresh of the source's metadata")
                 .tags(tags)
                 .register(registry));
     }
 
-    void appended(String topic, long bytes, long records, int batches) {
+    public void appended(String topic, long bytes, long records, int batches) {
         TopicCounters counters = topics.get(topic);
         if (counters == null) {
             String name = topics.size() < TOPIC_TAGS_MAX ? topic : "(other)";
@@ -102,18 +102,18 @@ public final class MirrorMeters {
                 counter("kagami.mirror.batches", t, "batches appended by the mirror"));
     }
 
-    void fetchError(String error) {
+    public void fetchError(String error) {
         String name = errors.containsKey(error) || errors.size() < ERROR_TAGS_MAX ? error : "(other)";
         errors.computeIfAbsent(name, e -> counter("kagami.mirror.fetch.errors", tags.and("error", e), "failed fetches"))
                 .increment();
     }
 
-    void retentionGap(long offsets) {
+    public void retentionGap(long offsets) {
         gaps.increment();
         gapRecords.increment((double) offsets);
     }
 
-    void moved(Phase from, Phase to) {
+    public void moved(Phase from, Phase to) {
         if (from != null) {
             phases.get(from).decrementAndGet();
         }
@@ -122,32 +122,32 @@ public final class MirrorMeters {
         }
     }
 
-    LagMeters lag() {
+    public LagMeters lag() {
         return lag;
     }
 
-    void refreshed(long atMs) {
+    public void refreshed(long atMs) {
         refreshedAtMs.set(atMs);
     }
 
     /** A meter for the age of the last round of a sync that did everything. */
-    private void syncMeter(String sync, Turns turns) {
+    private void syncMeter(String sync, MirrorExecutor executor) {
         AtomicLong published = new AtomicLong(-1);
         syncedAtMs.put(sync, published);
         meters.add(Gauge.builder(
                         "kagami.mirror.sync.age.seconds",
                         published,
-                        at -> at.get() < 0 ? Double.NaN : (turns.elapsedMs() - at.get()) / 1000.0)
+                        at -> at.get() < 0 ? Double.NaN : (executor.elapsedMs() - at.get()) / 1000.0)
                 .description("age of the last round of a sync that did everything")
                 .tags(tags.and("sync", sync))
                 .register(registry));
     }
 
-    void synced(String sync, long atMs) {
+    public void synced(String sync, long atMs) {
         syncedAtMs.get(sync).set(atMs);
     }
 
-    void syncFailed(String sync) {
+    public void syncFailed(String sync) {
         syncFailures
                 .computeIfAbsent(
                         sync,
@@ -156,21 +156,21 @@ public final class MirrorMeters {
                 .increment();
     }
 
-    void groupOffsets(int committed) {
+    public void groupOffsets(int committed) {
         groupOffsets.increment(committed);
     }
 
-    void configsHeld(int changes) {
+    public void configsHeld(int changes) {
         configsHeld.set(changes);
     }
 
     /** @param active groups that have members here */
-    void groups(int found, int active) {
+    public void groups(int found, int active) {
         groupsFound.set(found);
         groupsActive.set(active);
     }
 
-    void close() {
+    public void close() {
         meters.forEach(registry::remove);
         lag.close();
     }

@@ -1,7 +1,7 @@
 package io.kagami.mirror;
 
 /** What can change while a mirror runs: its own configuration, and that of the broker for all mirrors. Changed on the mirror's loop, read by any thread. */
-final class Settings {
+public final class Settings {
     private volatile MirrorConfig config;
     private volatile EngineOptions options;
 
@@ -18,11 +18,11 @@ final class Settings {
         return options;
     }
 
-    void change(MirrorConfig now) {
+    public void change(MirrorConfig now) {
         config = now;
     }
 
-    void change(EngineOptions now) {
+    public void change(EngineOptions now) {
         options = now;
     }
 }

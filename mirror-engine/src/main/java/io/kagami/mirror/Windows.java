@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /** Runs asynchronous tasks with a bound on how many are in flight. Used on the mirror's loop only. */
-final class Windows {
+public final class Windows {
     private Windows() {}
 
     /** Consecutive views of at most {@code size} items. */
-    static <T> List<List<T>> split(List<T> items, int size) {
+    public static <T> List<List<T>> split(List<T> items, int size) {
         List<List<T>> slices = new ArrayList<>();
         for (int from = 0; from < items.size(); from += size) {
             slices.add(items.subList(from, Math.min(items.size(), from + size)));
@@ -19,7 +19,7 @@ final class Windows {
     }
 
     /** Starts the task for {@code size} items at once, and for the next ones when each has called its callback. */
-    static <T> void run(List<T> items, int size, BiConsumer<T, Runnable> task, Runnable done) {
+    public static <T> void run(List<T> items, int size, BiConsumer<T, Runnable> task, Runnable done) {
         next(split(items, size).iterator(), task, done);
     }
 

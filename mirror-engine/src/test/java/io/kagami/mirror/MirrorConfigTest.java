@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.FetchPlan;
+import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import java.io.IOException;
 import java.nio.file.Files;

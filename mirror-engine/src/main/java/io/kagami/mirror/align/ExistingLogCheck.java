@@ -1,0 +1,159 @@
+package io.kagami.mirror.align;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.align.DivergenceFinder.Found;
+import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.mirror.status.TruncationPreview.Range;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** Compares the logs of an existing topic with the source's, once, without changing them. Used on the mirror's loop only. */
+final class ExistingLogCheck {
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final DivergenceFinder cuts;
+    private final LocalTopic topic;
+    private final Set<Permit> permits;
+    private final Consumer<TruncationPreview> done;
+    private final List<String> problems = new ArrayList<>();
+    private final List<Range> diverged = new ArrayList<>();
+    private final List<Range> unrelated = new ArrayList<>();
+    private final List<Range> permitted = new ArrayList<>();
+    private int open;
+
+    ExistingLogCheck(
+            MirrorContext mirror,
+            SourceCluster source,
+            DivergenceFinder cuts,
+            LocalTopic topic,
+            Set<Permit> permits,
+            Consumer<TruncationPreview> done) {
+        this.mirror = mirror;
+        this.source = source;
+        this.cuts = cuts;
+        this.topic = topic;
+        this.permits = permits;
+        this.done = done;
+    }
+
+    void look(List<KnownCommon.Memory> sourceMemory) {
+        open = topic.partitions();
+        for (int p = 0; p < topic.partitions(); p++) {
+            MirrorPartition id = new MirrorPartition(mirror.name(), topic.name(), topic.topicId(), p);
+            Optional<Position> at = mirror.local().position(id);
+            if (at.isEmpty()) {
+                problems.add("the local log of partition " + p + " is not open");
+                finishedOne();
+            } else if (at.get().startOffset() == at.get().endOffset()) {
+                finishedOne();
+            } else {
+                look(id, at.get(), bound(mirror, source, id, sourceMemory.get(p)));
+            }
+        }
+    }
+
+    /** Up to where the local log is known to be common with the source, by what both remember. */
+    static Optional<LastPosition> bound(
+            MirrorContext mirror, SourceCluster source, MirrorPartition id, KnownCommon.Memory sourceMemory) {
+        return KnownCommon.of(mirror.journal().memory(source.pinned(), id.topicId(), id.partition()), sourceMemory);
+    }
+
+    private void look(MirrorPartition id, Position at, Optional<LastPosition> bound) {
+        if (bound.isEmpty()) {
+            if (permits.contains(Permit.FROM_SCRATCH)) {
+                permitted.add(new Range(id.partition(), at.startOffset(), at.endOffset(), ""));
+                finishedOne();
+            } else {
+                wouldCut(unrelated, id, at, at.startOffset(), "");
+            }
+            return;
+        }
+        cuts.find(id, at, bound.get().endOffset(), found -> {
+            if (found instanceof Found.Cut cut) {
+                boolean gap = cut.sourceStart() > at.endOffset();
+                long from = gap ? at.startOffset() : cut.end();
+                if (from < at.endOffset() && !permits.contains(Permit.TRUNCATE_LOCAL)) {
+                    onlyMarks(mirror, id, at, cut, bound.get(), only -> {
+                        if (only && !gap) {
+                            finishedOne();
+                        } else {
+                            wouldCutOwn(id, at, from, bound.get());
+                        }
+                    });
+                    return;
+                }
+                if (from < at.endOffset()) {
+                    permitted.add(new Range(id.partition(), from, at.endOffset(), ""));
+                }
+            } else if (found instanceof Found.NoAnswer no) {
+                problems.add("partition " + id.partition() + ": the source could not be asked: " + no.text());
+            } else {
+                problems.add("partition " + id.partition() + ": " + ((Found.Refused) found).text());
+            }
+            finishedOne();
+        });
+    }
+
+    /**
+     * Whether behind the last mirrored position the log has nothing but what the stop itself wrote: then no record of anybody is cut, and nobody
+     * needs to be asked. {@code false} also when that cannot be read.
+     */
+    static void onlyMarks(
+            MirrorContext mirror,
+            MirrorPartition id,
+            Position at,
+            Found.Cut cut,
+            LastPosition bound,
+            Consumer<Boolean> then) {
+        if (cut.common() != bound.endOffset()) {
+            then.accept(false);
+            return;
+        }
+        mirror.onLoop(
+                mirror.local().stopMarks(id, cut.common()),
+                marks -> then.accept(marks.endOffset() == at.endOffset()),
+                failure -> then.accept(false));
+    }
+
+    private void wouldCutOwn(MirrorPartition id, Position at, long from, LastPosition bound) {
+        String last = ", last mirrored position " + bound.endOffset() + " when it was stopped at "
+                + Instant.ofEpochMilli(bound.stoppedAtMs());
+        wouldCut(diverged, id, at, from, last);
+    }
+
+    /** Offsets and, when the log tells them, times of what is in the way. */
+    private void wouldCut(List<Range> kind, MirrorPartition id, Position at, long from, String more) {
+        mirror.onLoop(
+                mirror.local().times(id, from),
+                found -> {
+                    String times = found.map(t -> ", written from " + Instant.ofEpochMilli(t.firstMs()) + " to "
+                                    + Instant.ofEpochMilli(t.lastMs()))
+                            .orElse("");
+                    kind.add(new Range(id.partition(), from, at.endOffset(), times + more));
+                    finishedOne();
+                },
+                failure -> {
+                    String why = " (" + Texts.reason(failure) + ")";
+                    kind.add(new Range(id.partition(), from, at.endOffset(), why + more));
+                    finishedOne();
+                });
+    }
+
+    private void finishedOne() {
+        if (--open == 0) {
+            done.accept(new TruncationPreview(problems, diverged, unrelated, permitted));
+        }
+    }
+}

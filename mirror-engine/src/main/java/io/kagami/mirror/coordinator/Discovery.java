@@ -1,0 +1,380 @@
+package io.kagami.mirror.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.EpochFence;
+import io.kagami.mirror.core.MetadataDiff;
+import io.kagami.mirror.core.MetadataDiff.Finding;
+import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import io.kagami.protocol.client.UnusableListing;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Every refresh interval: new topics, grown and vanished ones, loops, leader epochs, log starts. A failing round is tried again soon. Loop only. */
+final class Discovery {
+    private static final Logger LOG = LoggerFactory.getLogger(Discovery.class);
+    private static final long RETRY_INITIAL_MS = 100;
+    private static final long RETRY_MAX_MS = 5000;
+    /** Time between the two looks that must agree before a topic counts as deleted. */
+    private static final long CONFIRM_MS = 5000;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLeaders leaders;
+    private final TopicStarter starter;
+
+    private final ExcludedTopics exclusion;
+
+    private final UnmirroredTopics unmirrored;
+    /** Topics not (wholly) seen at the source at the last look, and when they were missed first. */
+    private final Map<String, Long> missing = new HashMap<>();
+
+    private MirrorExecutor.Cancel timer = () -> {};
+    private boolean running;
+    private boolean again;
+    private int failures;
+    private boolean closed;
+    private boolean creating;
+    private boolean nothingVisible;
+    /** Why the last round saw only named topics although it needed all, or null. */
+    private String listingFailure;
+
+    Discovery(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, TopicStarter starter) {
+        this.mirror = mirror;
+        this.source = source;
+        this.leaders = leaders;
+        this.starter = starter;
+        this.exclusion = new ExcludedTopics(mirror);
+        this.unmirrored = new UnmirroredTopics(mirror.name());
+    }
+
+    /** Begins a round now, or right after the one that runs. */
+    void run() {
+        if (closed || source.isForeign()) {
+            return;
+        }
+        if (running) {
+            again = true;
+            return;
+        }
+        running = true;
+        timer.cancel();
+        Consumer<Throwable> failed = failure -> {
+            running = false;
+            failures++;
+            mirror.meters().fetchError("METADATA");
+            schedule(RetryPolicy.backoffMs(
+                    failures, RETRY_INITIAL_MS, RETRY_MAX_MS, mirror.executor().jitter()));
+        };
+        List<String> expected = names();
+        expected.addAll(mirror.config().includedNames());
+        Consumer<ClusterMetadata> complete = metadata -> {
+            listingFailure = null;
+            round(metadata);
+        };
+        if (!includesPatterns() && missing.isEmpty()) {
+            source.metadata(expected, complete, failed);
+            return;
+        }
+        source.allTopics(expected, complete, failure -> {
+            if (failure instanceof UnusableListing) {
+                listingFailure = failure.getMessage();
+                source.metadata(expected, this::round, failed);
+            } else {
+                failed.accept(failure);
+            }
+        });
+    }
+
+    /** In {@code topics.include}, a dot matches any character even in an entry that is a legal topic name. */
+    private boolean includesPatterns() {
+        List<String> entries = mirror.config().filters().getOrDefault(MirrorKey.TOPICS_INCLUDE, List.of());
+        return entries.size() > mirror.config().includedNames().size()
+                || entries.stream().anyMatch(entry -> entry.contains("."));
+    }
+
+    /** Selections or the interval may be others now. What is excluded is paused at once, also while the source is away. */
+    void configured() {
+        exclusion.pause();
+        run();
+    }
+
+    /** A leader said that it does not know the topic: look soon. */
+    void suspect(String topic) {
+        if (!missing.containsKey(topic)) {
+            schedule(RETRY_INITIAL_MS);
+        }
+    }
+
+    private void schedule(long delayMs) {
+        timer.cancel();
+        timer = mirror.executor().after(delayMs, this::run);
+    }
+
+    private List<String> names() {
+        List<String> names = new ArrayList<>();
+        for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
+            if (topic.desired() != Desired.STOPPED) {
+                names.add(topic.name());
+            }
+        }
+        return names;
+    }
+
+    private void round(ClusterMetadata answer) {
+        running = false;
+        if (closed) {
+            return;
+        }
+        failures = 0;
+        mirror.meters().refreshed(mirror.executor().elapsedMs());
+        // a broker that has just started knows nothing yet: its silence is no evidence
+        boolean informed = !answer.nodes().isEmpty() && answer.controllerId() >= 0;
+        Map<String, MetadataDiff.Source> there = new HashMap<>();
+        Set<String> unreadable = new HashSet<>();
+        for (ClusterMetadata.Topic topic : answer.topics().values()) {
+            if (topic.internal()
+                    && mirror.cluster()
+                            .topic(topic.name())
+                            .filter(local -> mirror.name().equals(local.mirror()))
+                            .isEmpty()) {
+                continue;
+            }
+            Errors error = Errors.forCode(topic.errorCode());
+            if (error == Errors.NONE) {
+                there.put(
+                        topic.name(),
+                        new MetadataDiff.Source(
+                                topic.name(),
+                                topic.topicId(),
+                                topic.partitions().size()));
+            } else if (error != Errors.UNKNOWN_TOPIC_OR_PARTITION && error != Errors.UNKNOWN_TOPIC_ID) {
+                unreadable.add(topic.name());
+            }
+        }
+        List<MetadataDiff.Local> locals = new ArrayList<>();
+        Set<String> taken = new HashSet<>();
+        for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
+            locals.add(
+                    new MetadataDiff.Local(topic.name(), topic.sourceTopicId(), topic.partitions(), topic.desired()));
+            taken.add(topic.name());
+        }
+        for (String name : there.keySet()) {
+            if (mirror.cluster().topic(name).isPresent()) {
+                taken.add(name);
+            }
+        }
+        TopicSelector include = mirror.config().discovery();
+        nothingVisible = include != null
+                && listingFailure == null
+                && mirror.config().isSecured()
+                && locals.isEmpty()
+                && unreadable.isEmpty()
+                && there.keySet().stream().noneMatch(include::includes);
+        List<Finding> findings = MetadataDiff.compare(
+                locals,
+                taken,
+                there,
+                unreadable,
+                mirror.config().discovery(),
+                mirror.config().exclude());
+        long next = mirror.options().refreshIntervalMs();
+        // A new mirror that sees no topic usually waits for its ACLs.
+        if (act(findings, answer, informed) || nothingVisible || (locals.isEmpty() && !unreadable.isEmpty())) {
+            next = Math.min(next, CONFIRM_MS);
+        }
+        source.mirrors().paths(told -> {
+            if (told.ok() && !closed) {
+                checkLoops();
+            }
+        });
+        leaders.sourceRefreshed();
+        if (again) {
+            again = false;
+            next = 0;
+        }
+        schedule(next);
+    }
+
+    /** True when a second look is wanted soon. */
+    private boolean act(List<Finding> findings, ClusterMetadata answer, boolean informed) {
+        List<String> fresh = new ArrayList<>();
+        Set<String> due = new HashSet<>();
+        SortedSet<String> blocked = new TreeSet<>();
+        Map<String, Long> stillMissing = new HashMap<>();
+        Map<String, Uuid> identified = new TreeMap<>();
+        for (Finding finding : findings) {
+            if (finding instanceof Finding.NewTopic found) {
+                fresh.add(found.topic());
+                due.add(found.topic());
+            } else if (finding instanceof Finding.Missing lost) {
+                if (informed) {
+                    onSuspicion(
+                            lost.topic(),
+                            0,
+                            stillMissing,
+                            "the topic was deleted at the source; its records stay here. --stop makes it an ordinary topic");
+                }
+            } else if (finding instanceof Finding.Recreated recreated) {
+                leaders.fail(recreated.topic(), 0, Texts.recreated(recreated.is(), recreated.was()));
+                leaders.recordRecreation(recreated.topic(), recreated.is());
+            } else if (finding instanceof Finding.Identified known) {
+                identified.put(known.topic(), known.is());
+            } else if (finding instanceof Finding.Grown grown) {
+                due.add(grown.topic());
+                grow(grown, answer);
+            } else if (finding instanceof Finding.Shrunk shrunk) {
+                onSuspicion(
+                        shrunk.topic(),
+                        shrunk.to(),
+                        stillMissing,
+                        "the topic has " + shrunk.to() + " partitions at the source and " + shrunk.from() + " here");
+            } else if (finding instanceof Finding.Excluded) {
+                exclusion.pause(); // all of them at once
+            } else if (finding instanceof Finding.Occupied taken) {
+                blocked.add(taken.topic());
+            } else {
+                throw new AssertionError(finding);
+            }
+        }
+        unmirrored.occupied(blocked);
+        unmirrored.due(due);
+        learn(identified);
+        boolean firstTime = !missing.keySet().containsAll(stillMissing.keySet());
+        missing.clear();
+        missing.putAll(stillMissing);
+        if (!fresh.isEmpty() && !creating) {
+            creating = true;
+            starter.startAll(fresh, answer, Set.of(), this::onCreated);
+        }
+        return firstTime;
+    }
+
+    private void learn(Map<String, Uuid> identified) {
+        if (identified.isEmpty()) {
+            return;
+        }
+        mirror.onLoop(
+                mirror.cluster().learnSourceIds(mirror.name(), identified),
+                done -> identified.forEach((topic, id) -> LOG.atInfo()
+                        .addKeyValue("mirror", mirror.name())
+                        .addKeyValue("topic", topic)
+                        .addKeyValue("id", id)
+                        .log("The source's topic has an id now; another one will not be taken for it")),
+                failure -> LOG.atWarn()
+                        .addKeyValue("mirror", mirror.name())
+                        .addKeyValue("topics", identified.size())
+                        .addKeyValue("reason", Texts.reason(failure))
+                        .log("Topic ids of the source could not be kept; the next refresh tries again"));
+    }
+
+    /** Sentences on topics that are not mirrored although it looks as if they should be, bounded. */
+    List<String> notes() {
+        List<String> notes = new ArrayList<>(exclusion.notes());
+        notes.addAll(unmirrored.notes());
+        if (listingFailure != null && includesPatterns()) {
+            notes.add("topics.include finds only exact names: " + listingFailure);
+        }
+        if (nothingVisible && source.isReachable()) {
+            notes.add("topics.include matches no topic at "
+                    + String.join(",", mirror.config().bootstrapServers())
+                    + "; topics without a DESCRIBE or READ ACL for the mirror's principal are not listed");
+        }
+        return notes;
+    }
+
+    /** Fails the partitions from {@code first} on at the second look in a row that finds them missing. */
+    private void onSuspicion(String topic, int first, Map<String, Long> stillMissing, String text) {
+        Long since = missing.get(topic);
+        if (since == null) {
+            stillMissing.put(topic, mirror.executor().nowMs());
+            return;
+        }
+        stillMissing.put(topic, since);
+        // a broker with stale metadata may deny what its leaders still serve
+        leaders.statuses(List.of(topic), statuses -> {
+            if (statuses.all()
+                    .noneMatch(part ->
+                            part.id().partition() >= first && part.fetch().servedAtMs() > since)) {
+                leaders.fail(topic, first, text);
+            }
+        });
+    }
+
+    private void grow(Finding.Grown grown, ClusterMetadata answer) {
+        int epoch = -1;
+        for (PartitionInfo info : answer.topics().get(grown.topic()).partitions()) {
+            if (info.partition() >= grown.from()) {
+                epoch = Math.max(epoch, info.leaderEpoch());
+            }
+        }
+        String refusal = EpochFence.refusal(epoch);
+        if (refusal != null) {
+            leaders.fail(grown.topic(), 0, refusal);
+            return;
+        }
+        mirror.onLoop(
+                mirror.cluster().growMirrorTopic(mirror.name(), grown.topic(), grown.to(), EpochFence.initial(epoch)),
+                done -> {
+                    unmirrored.succeeded(grown.topic());
+                    LOG.atInfo()
+                            .addKeyValue("mirror", mirror.name())
+                            .addKeyValue("topic", grown.topic())
+                            .addKeyValue("partitions", grown.to())
+                            .log("The topic grew with the source's");
+                },
+                failure -> unmirrored.failed(
+                        grown.topic(), "it could not grow to " + grown.to() + " partitions: " + Texts.reason(failure)));
+    }
+
+    private void onCreated(List<TopicResult> results) {
+        creating = false;
+        for (TopicResult result : results) {
+            if (result.errorCode() == 0) {
+                unmirrored.succeeded(result.topic());
+                LOG.atInfo()
+                        .addKeyValue("mirror", mirror.name())
+                        .addKeyValue("topic", result.topic())
+                        .log("Discovered a topic at the source");
+            } else {
+                unmirrored.failed(result.topic(), "it could not be started: " + result.errorMessage());
+            }
+        }
+    }
+
+    /** Two clusters that began to mirror a topic from each other at the same time both find out here, and both fail. */
+    private void checkLoops() {
+        for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
+            if (topic.desired() == Desired.MIRRORING) {
+                source.mirrors().loop(topic.name()).ifPresent(loop -> leaders.fail(topic.name(), 0, loop.text()));
+            }
+        }
+    }
+
+    void close() {
+        closed = true;
+        timer.cancel();
+    }
+}

@@ -1,0 +1,109 @@
+package io.kagami.mirror.coordinator;
+
+import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Topics that {@code topics.exclude} matches although they are mirrored: they are paused, never made writable. Asks nothing of the source. Loop only. */
+final class ExcludedTopics {
+    private static final Logger LOG = LoggerFactory.getLogger(ExcludedTopics.class);
+    private static final int NAMED_MAX = 10;
+    private static final List<String> VENDOR_PATTERNS = List.of("_confluent.*", "_redpanda.*");
+    private static final TopicSelector VENDOR_TOPICS = TopicSelector.of(VENDOR_PATTERNS, List.of());
+    static final String VENDOR_ADVICE =
+            "named like a vendor's internal topic; to leave such topics out, set topics.exclude="
+                    + TopicSelector.EXCLUDE_DEFAULT + "," + String.join(",", VENDOR_PATTERNS);
+
+    private final MirrorContext mirror;
+    private boolean pausing;
+
+    ExcludedTopics(MirrorContext mirror) {
+        this.mirror = mirror;
+    }
+
+    /** Pauses those that run, in one change. */
+    void pause() {
+        Map<String, String> excluded = excluded(Desired.MIRRORING);
+        if (excluded.isEmpty() || pausing) {
+            return;
+        }
+        pausing = true;
+        mirror.onLoop(
+                mirror.cluster().setDesired(mirror.name(), excluded.keySet(), Desired.PAUSED, Set.of()),
+                done -> {
+                    pausing = false;
+                    excluded.forEach((topic, rule) -> LOG.atWarn()
+                            .addKeyValue("mirror", mirror.name())
+                            .addKeyValue("topic", topic)
+                            .addKeyValue("pattern", rule)
+                            .log("Paused a topic that topics.exclude matches now; only a stop makes it writable"));
+                },
+                failure -> {
+                    pausing = false; // the next refresh tries again
+                    LOG.atWarn()
+                            .addKeyValue("mirror", mirror.name())
+                            .addKeyValue("topics", excluded.keySet())
+                            .addKeyValue("reason", Texts.reason(failure))
+                            .log("Topics that topics.exclude matches now could not be paused");
+                });
+    }
+
+    /** Name to the rule that matches. */
+    private Map<String, String> excluded(Desired desired) {
+        Map<String, String> excluded = new TreeMap<>();
+        for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
+            String rule = topic.desired() == desired ? mirror.config().exclude().excludedBy(topic.name()) : null;
+            if (rule != null) {
+                excluded.put(topic.name(), rule);
+            }
+        }
+        return excluded;
+    }
+
+    /** Such topics are named and not excluded by default, because that would pause them in stored mirrors. An explicit exclude list ends the advice. */
+    static boolean isVendorTopic(MirrorConfig config, String topic) {
+        return !config.filters().containsKey(MirrorKey.TOPICS_EXCLUDE) && VENDOR_TOPICS.includes(topic);
+    }
+
+    /** Sentences on the topics that are excluded, or probably should be; bounded. */
+    List<String> notes() {
+        List<String> notes = new ArrayList<>(pausedNotes());
+        List<String> vendors = mirror.cluster().topicsOf(mirror.name()).stream()
+                .filter(topic -> topic.desired() == Desired.MIRRORING && isVendorTopic(mirror.config(), topic.name()))
+                .map(LocalTopic::name)
+                .sorted()
+                .toList();
+        if (!vendors.isEmpty()) {
+            notes.add(Texts.some(vendors) + ": " + VENDOR_ADVICE);
+        }
+        return notes;
+    }
+
+    /** Says of paused topics why they are, and how they get out of it; bounded. */
+    private List<String> pausedNotes() {
+        Map<String, String> paused = excluded(Desired.PAUSED);
+        if (paused.isEmpty()) {
+            return List.of();
+        }
+        List<String> named = new ArrayList<>();
+        paused.forEach((topic, rule) -> {
+            if (named.size() < NAMED_MAX) {
+                named.add(topic + " (" + rule + ")");
+            }
+        });
+        String more = paused.size() > NAMED_MAX ? " and " + (paused.size() - NAMED_MAX) + " more" : "";
+        return List.of("paused, because topics.exclude matches: " + String.join(", ", named) + more
+                + "; only a stop makes them writable");
+    }
+}

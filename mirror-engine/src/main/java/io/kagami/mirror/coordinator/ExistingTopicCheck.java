@@ -1,0 +1,129 @@
+package io.kagami.mirror.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.mirror.status.TruncationPreview.Range;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.client.ClusterMetadata;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * A topic that exists here, with the same id, is to be mirrored: accepted only if none of its records would be cut, or if the operator
+ * permits it. The partitions find their cut again when they align; this is the look before. Loop only.
+ */
+final class ExistingTopicCheck {
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLeaders leaders;
+    private final ClusterMetadata.Topic topic;
+    private final LocalTopic here;
+    private final Set<Permit> permits;
+    private final Consumer<TopicResult> done;
+
+    ExistingTopicCheck(
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            ClusterMetadata.Topic topic,
+            LocalTopic here,
+            Set<Permit> permits,
+            Consumer<TopicResult> done) {
+        this.mirror = mirror;
+        this.source = source;
+        this.leaders = leaders;
+        this.topic = topic;
+        this.here = here;
+        this.permits = permits;
+        this.done = done;
+    }
+
+    void begin() {
+        if (topic.partitions().size() < here.partitions()) {
+            done.accept(new TopicResult(
+                    topic.name(),
+                    Errors.INVALID_REQUEST.code(),
+                    "it has " + here.partitions() + " partitions here and "
+                            + topic.partitions().size() + " at the source"));
+            return;
+        }
+        source.mirrors().positions(List.of(here.topicId()), answer -> {
+            Optional<Failure> loop = source.mirrors().loop(here.name());
+            if (!answer.ok()) {
+                done.accept(new TopicResult(topic.name(), Errors.NETWORK_EXCEPTION.code(), answer.failure()));
+            } else if (loop.isPresent()) {
+                done.accept(new TopicResult(
+                        topic.name(), Errors.INVALID_REQUEST.code(), loop.get().text()));
+            } else if (permits.contains(Permit.RECOPY)) {
+                adopt(List.of()); // all goes, into files, and comes again
+            } else {
+                List<KnownCommon.Memory> memory = IntStream.range(0, here.partitions())
+                        .mapToObj(partition -> answer.memory(here.topicId(), partition))
+                        .toList();
+                leaders.previewTruncation(here, permits, memory, this::decide);
+            }
+        });
+    }
+
+    /** How much it is in all and what permits it, then the first few partitions. */
+    private static String told(List<Range> all, String what) {
+        long offsets = all.stream().mapToLong(each -> each.end() - each.from()).sum();
+        List<String> each = all.stream()
+                .sorted(Comparator.comparingInt(Range::partition))
+                .map(Range::text)
+                .toList();
+        return offsets + " local offsets in " + all.size() + (all.size() == 1 ? " partition " : " partitions ") + what
+                + ": " + Texts.some(each);
+    }
+
+    private void decide(TruncationPreview preview) {
+        List<String> problems = new ArrayList<>(preview.problems());
+        if (!preview.diverged().isEmpty()) {
+            problems.add(told(
+                    preview.diverged(),
+                    "are not known to be at the source as well (what a stop itself writes counts too);"
+                            + " --truncate-local cuts them"));
+        }
+        if (!preview.unrelated().isEmpty()) {
+            problems.add(told(
+                    preview.unrelated(),
+                    "have no alignment position: neither this cluster nor the source knows that one was mirrored from"
+                            + " the other; --from-scratch cuts all of them and copies anew"));
+        }
+        if (!problems.isEmpty()) {
+            done.accept(new TopicResult(
+                    topic.name(),
+                    Errors.INVALID_REQUEST.code(),
+                    "nothing was changed, because local records would be cut: " + String.join("; ", problems)));
+            return;
+        }
+        adopt(preview.permitted());
+    }
+
+    private void adopt(List<Range> permitted) {
+        if (permits.contains(Permit.DRY_RUN)) {
+            String loss = permits.contains(Permit.RECOPY)
+                    ? "all its records would be truncated and copied again"
+                    : permitted.isEmpty() ? "no record would be truncated" : told(permitted, "would be truncated");
+            done.accept(new TopicResult(topic.name(), (short) 0, "the existing topic would become read-only; " + loss));
+            return;
+        }
+        mirror.onLoop(
+                mirror.cluster().adoptMirrorTopic(mirror.name(), topic.name(), topic.topicId(), permits),
+                adopted -> done.accept(TopicResults.ok(topic.name())),
+                failure -> done.accept(TopicResults.failed(topic.name(), failure)));
+    }
+}

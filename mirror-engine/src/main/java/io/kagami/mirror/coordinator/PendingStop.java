@@ -1,0 +1,191 @@
+package io.kagami.mirror.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.Errors;
+
+/** One stop command until its response: which topics it still covers, and its results so far. Used on the mirror's loop only. */
+final class PendingStop {
+    private final MirrorContext mirror;
+    private final StopRequest request;
+    private final List<String> warnings;
+    private final CompletableFuture<List<TopicResult>> response;
+    private final List<TopicResult> results = new ArrayList<>();
+    /** Topics that have a result. */
+    private final Set<String> settled = new HashSet<>();
+
+    /** Topics that were active at some time during this command. */
+    private final Set<String> active = new HashSet<>();
+
+    private final Set<String> alreadyStopped = new TreeSet<>();
+
+    /** @throws Refused if a pattern is invalid, or an exclusion only works as a glob */
+    PendingStop(
+            MirrorContext mirror,
+            StopRequest request,
+            List<String> warnings,
+            CompletableFuture<List<TopicResult>> response) {
+        this.mirror = mirror;
+        this.request = request;
+        this.warnings = warnings;
+        this.response = response;
+        TopicSelection selection = selection();
+        selection.refused().forEach(this::add);
+        selection.topics().stream()
+                .filter(topic -> topic.desired() != Desired.STOPPED)
+                .forEach(topic -> active.add(topic.name()));
+        List<String> candidates =
+                TopicSelection.of(mirror, request.topics(), List.of()).names();
+        Optional<String> error = request.globError(candidates);
+        if (error.isPresent()) {
+            throw new Refused(Errors.INVALID_REQUEST.code(), error.get());
+        }
+        warnings.addAll(request.warnings(candidates));
+    }
+
+    StopRequest request() {
+        return request;
+    }
+
+    boolean drains() {
+        return request.permits().contains(Permit.DRAIN);
+    }
+
+    /** Evaluated on each call, because discovery may add topics during a drain. */
+    TopicSelection selection() {
+        return TopicSelection.of(mirror, request.topics(), request.exclude());
+    }
+
+    /** Returns the topics that are still to be stopped, and settles the others. A topic that is paused, stopped or fails permanently thus leaves a drain. */
+    List<LocalTopic> admit(StatusSnapshot statuses) {
+        List<LocalTopic> topics = new ArrayList<>();
+        for (LocalTopic topic : selection().topics()) {
+            if (settled.contains(topic.name()) || alreadyStopped.contains(topic.name())) {
+                continue;
+            }
+            if (topic.desired() == Desired.STOPPED) {
+                onStopped(topic);
+                continue;
+            }
+            String refusal = drains()
+                    ? neverDrained(topic, statuses)
+                    : request.permits().contains(Permit.FORCE) ? null : unsure(topic, statuses);
+            if (refusal == null) {
+                active.add(topic.name());
+                topics.add(topic);
+            } else {
+                add(TopicResults.invalidState(topic.name(), refusal));
+            }
+        }
+        return topics;
+    }
+
+    private void onStopped(LocalTopic topic) {
+        boolean undrained = drains() && !topic.permits().contains(Permit.DRAIN);
+        if (undrained && active.contains(topic.name())) {
+            add(TopicResults.invalidState(
+                    topic.name(), "it was not drained: another command stopped it meanwhile; see its receipt"));
+            return;
+        }
+        if (undrained) {
+            warn("topic " + topic.name()
+                    + " was stopped earlier without a drain, so it may lack records; see its receipt");
+        }
+        alreadyStopped.add(topic.name());
+    }
+
+    /** Null, or what is missing to a stop that need not be forced. A drain itself waits until everything is here. */
+    private String unsure(LocalTopic topic, StatusSnapshot statuses) {
+        boolean anew =
+                topic.permits().contains(Permit.RECOPY) || topic.permits().contains(Permit.FROM_SCRATCH);
+        if (anew
+                && statuses.of(topic.name()).stream()
+                        .anyMatch(part -> part.fetch().caughtUpAtMs() < 0)) {
+            return "it is being copied anew, and it is not known that everything is here again; kagami ledger --mirror "
+                    + mirror.name()
+                    + " says in which files lies what was here before. --force stops the topic all the same";
+        }
+        List<String> which = statuses.of(topic.name()).stream()
+                .filter(part -> part.state() != null && part.state().unsettled())
+                .map(part -> part.id().partition() + " ("
+                        + part.phase()
+                        + (part.state().errorMessage() == null
+                                ? ""
+                                : ": " + part.state().errorMessage()) + ")")
+                .toList();
+        return which.isEmpty()
+                ? null
+                : "it is not known how the log stands to the source's in partition " + Texts.some(which)
+                        + "; --force stops the topic all the same";
+    }
+
+    /** Null, or why no wait would drain the topic. */
+    private static String neverDrained(LocalTopic topic, StatusSnapshot statuses) {
+        if (topic.desired() == Desired.PAUSED) {
+            return "it cannot be drained: it is paused. Resume it first, or stop it without --drain";
+        }
+        List<String> failed = statuses.of(topic.name()).stream()
+                .filter(part -> part.phase() == Phase.FAILED && part.state().retryAttempt() < 0)
+                .map(part -> part.id().partition() + " (" + part.state().errorMessage() + ")")
+                .toList();
+        return failed.isEmpty()
+                ? null
+                : "it cannot be drained: nothing is copied any more to partition " + Texts.some(failed)
+                        + ". Recover it first, or stop it without --drain";
+    }
+
+    /** Topics that an earlier command has stopped. */
+    Set<String> alreadyStopped() {
+        return Collections.unmodifiableSet(alreadyStopped);
+    }
+
+    /** A warning for each source topic that the request covers and this mirror does not have. */
+    void warnOfUnmirrored(Collection<String> sourceTopics) {
+        for (String name : request.covered(sourceTopics)) {
+            Optional<LocalTopic> local = mirror.cluster().topic(name);
+            String rule = mirror.config().exclude().excludedBy(name);
+            if (local.isEmpty() || !mirror.name().equals(local.get().mirror())) {
+                warnings.add("source topic " + name + " is not mirrored: "
+                        + (rule != null
+                                ? "topics.exclude has " + rule
+                                : local.isPresent()
+                                        ? "a destination topic outside this mirror has its name"
+                                        : "it was not started"));
+            }
+        }
+    }
+
+    void warn(String warning) {
+        warnings.add(warning);
+    }
+
+    void add(TopicResult result) {
+        settled.add(result.topic());
+        results.add(result);
+    }
+
+    void respond() {
+        response.complete(List.copyOf(results));
+    }
+
+    void fail(Throwable failure) {
+        response.completeExceptionally(failure);
+    }
+}

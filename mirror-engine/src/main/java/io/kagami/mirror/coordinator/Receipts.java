@@ -1,0 +1,215 @@
+package io.kagami.mirror.coordinator;
+
+import io.kagami.mirror.Failpoint;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Receipt;
+import io.kagami.mirror.core.Receipt.GroupReceipt;
+import io.kagami.mirror.core.Receipt.PartitionReceipt;
+import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.core.StopFigures;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalPartitions.StopMarks;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StopReport;
+import io.kagami.mirror.sync.GroupComparison.Row;
+import io.kagami.mirror.sync.Syncs;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes the receipt of each stop once all partitions of the topic are writable; the first that was ever written of a stop counts. All but the source's figures is read from
+ * what is durable, so that a receipt can be written after a crash as well. Loop only.
+ */
+final class Receipts {
+    private static final Logger LOG = LoggerFactory.getLogger(Receipts.class);
+    private static final long PAUSE_FIRST_MS = 100;
+    private static final long PAUSE_MAX_MS = 5_000;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLeaders leaders;
+    private final SourceEndLookup ends;
+    private final Syncs syncs;
+    private final Consumer<String> written;
+    private final Map<String, Receipt> latest = new HashMap<>();
+    private final Set<Key> inWork = new HashSet<>();
+    /** What drains have confirmed with the source, until the receipt uses it. */
+    private final Map<MirrorPartition, StopFigures> drained = new HashMap<>();
+
+    private boolean closed;
+
+    private record Key(Uuid topicId, long stopId) {}
+
+    /**
+     * @param written a receipt of this topic is there now
+     */
+    Receipts(
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            Syncs syncs,
+            Consumer<String> written) {
+        this.mirror = mirror;
+        this.source = source;
+        this.leaders = leaders;
+        this.ends = new SourceEndLookup(mirror, source);
+        this.syncs = syncs;
+        this.written = written;
+    }
+
+    /** Of the topic's last stop; null while there is none. */
+    Receipt of(LocalTopic topic) {
+        Receipt receipt = latest.get(topic.name());
+        boolean same = receipt != null
+                && receipt.stopId() == topic.desiredIndex()
+                && receipt.topicId().equals(topic.topicId());
+        return same ? receipt : null;
+    }
+
+    void onDrained(Map<MirrorPartition, StopFigures> confirmed) {
+        drained.putAll(confirmed);
+    }
+
+    /** Writes the topic's receipt if it has none and all its partitions are writable. */
+    void onWritable(String name) {
+        LocalTopic topic = mirror.cluster()
+                .topic(name)
+                .filter(local -> local.desired() == Desired.STOPPED)
+                .orElse(null);
+        if (topic == null) {
+            return;
+        }
+        leaders.statuses(List.of(name), statuses -> {
+            Key key = new Key(topic.topicId(), topic.desiredIndex());
+            if (statuses.all().filter(PartitionStatus::writable).count() == topic.partitions()
+                    && of(topic) == null
+                    && inWork.add(key)) {
+                leaders.stopReports(topic, reports -> collect(topic, reports, key));
+            }
+        });
+    }
+
+    private void collect(LocalTopic topic, List<StopReport> reports, Key key) {
+        Map<MirrorPartition, StopFigures> figures = new HashMap<>();
+        List<StopReport> unconfirmed = new ArrayList<>();
+        for (StopReport report : reports) {
+            StopFigures confirmed = drained.remove(report.id());
+            if (confirmed != null && topic.permits().contains(Permit.DRAIN)) {
+                figures.put(report.id(), confirmed);
+            } else {
+                figures.put(report.id(), report.before().figures());
+                unconfirmed.add(report);
+            }
+        }
+        ends.find(topic, unconfirmed, found -> {
+            figures.putAll(found);
+            syncs.groupOffsets(topic, groups -> attempt(receipt(topic, reports, figures, groups), key, 1));
+        });
+    }
+
+    private void attempt(Receipt draft, Key key, int attempt) {
+        if (closed) {
+            return;
+        }
+        mirror.onLoop(
+                mirror.ledger().add(draft),
+                receipt -> {
+                    Failpoint.reached("stop:after-receipt");
+                    inWork.remove(key);
+                    latest.put(draft.topic(), receipt);
+                    syncs.receiptWritten(draft.topic());
+                    written.accept(draft.topic());
+                },
+                failure -> {
+                    LOG.atWarn()
+                            .addKeyValue("mirror", mirror.name())
+                            .addKeyValue("topic", draft.topic())
+                            .addKeyValue("reason", Texts.reason(failure))
+                            .log("The receipt of a stop could not be written; trying again");
+                    long pause = RetryPolicy.backoffMs(
+                            attempt,
+                            PAUSE_FIRST_MS,
+                            PAUSE_MAX_MS,
+                            mirror.executor().jitter());
+                    mirror.executor().after(pause, () -> attempt(draft, key, attempt + 1));
+                });
+    }
+
+    private Receipt receipt(
+            LocalTopic topic, List<StopReport> all, Map<MirrorPartition, StopFigures> figures, List<Row> offsets) {
+        List<PartitionReceipt> partitions = new ArrayList<>();
+        List<GroupReceipt> groups = offsets.stream()
+                .map(row -> new GroupReceipt(
+                        row.group(), row.at().partition(), row.offset(), row.ageMs(), row.difference()))
+                .sorted(Comparator.comparingInt(GroupReceipt::partition).thenComparing(GroupReceipt::group))
+                .toList();
+        long stoppedAtMs = -1;
+        for (StopReport each : all) {
+            LastPosition position = each.position();
+            String trouble = each.readError();
+            if (position != null && position.stopId() != topic.desiredIndex()) {
+                trouble = "nothing was mirrored since the stop before";
+            }
+            if (each.before().failure() != null) {
+                String failed = "it had failed: " + each.before().failure();
+                trouble = trouble == null ? failed : trouble + "; " + failed;
+            }
+            stoppedAtMs = Math.max(stoppedAtMs, position == null ? -1 : position.stoppedAtMs());
+            StopMarks marks = each.marks() == null ? new StopMarks(-1, List.of(), -1) : each.marks();
+            int number = each.id().partition();
+            partitions.add(figures.get(each.id())
+                    .receipt(
+                            number,
+                            position,
+                            marks.lastTimestampMs(),
+                            marks.endOffset(),
+                            marks.aborted(),
+                            source.pinned() != null,
+                            trouble));
+        }
+        partitions.sort(Comparator.comparingInt(PartitionReceipt::partition));
+        return new Receipt(
+                mirror.name(),
+                topic.name(),
+                topic.topicId(),
+                topic.desiredIndex(),
+                source.pinned(),
+                stoppedAtMs < 0 ? mirror.executor().nowMs() : stoppedAtMs,
+                topic.permits().contains(Permit.DRAIN),
+                topic.permits().contains(Permit.FORCE),
+                partitions,
+                groups,
+                differences(topic));
+    }
+
+    /** What a receipt written now would name. */
+    List<String> differences(LocalTopic topic) {
+        List<String> differences = new ArrayList<>(syncs.differences(topic.name()));
+        int partitions = source.partitions(topic.name());
+        if (partitions > topic.partitions()) {
+            differences.add(
+                    "the source has " + partitions + " partitions, of which " + topic.partitions() + " were mirrored");
+        }
+        return differences;
+    }
+
+    void close() {
+        closed = true;
+    }
+}

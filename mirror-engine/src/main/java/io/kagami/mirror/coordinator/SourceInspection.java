@@ -1,0 +1,198 @@
+package io.kagami.mirror.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.core.PatternAdvice;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.protocol.MirrorMessages.PatternMatch;
+import io.kagami.protocol.MirrorMessages.SourceCheck;
+import io.kagami.protocol.PatternList;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.client.Node;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+
+/** One check of a mirror against its source: connects to every broker, matches each filter pattern and looks for missing ACLs. Runs on the mirror's loop. */
+final class SourceInspection {
+    /** Above the connection timeout, and below the request timeout of the CLI. */
+    private static final long TIMEOUT_MS = 14_000;
+
+    private static final int EXAMPLES_MAX = 10;
+    /** The first Metadata version that reports authorized operations. */
+    private static final int OPERATIONS_VERSION = 8;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final Consumer<SourceCheck> done;
+    private final SortedSet<String> groups = new TreeSet<>();
+    /** Null until the source has listed them. */
+    private SortedSet<String> topics;
+
+    private int pendingBrokers;
+    private int unlistedBrokers;
+    private boolean aclsRequested;
+    private boolean finished;
+
+    SourceInspection(MirrorContext mirror, SourceCluster source, Consumer<SourceCheck> done) {
+        this.mirror = mirror;
+        this.source = source;
+        this.done = done;
+    }
+
+    void start() {
+        mirror.executor().after(TIMEOUT_MS, this::finish);
+        // The source's status reports the cause of a failure.
+        source.allTopics(mirror.config().includedNames(), this::onTopics, failure -> finish());
+    }
+
+    private void onTopics(ClusterMetadata metadata) {
+        topics = metadata.topics().values().stream()
+                .filter(topic -> topic.errorCode() == 0 && !topic.internal())
+                .map(ClusterMetadata.Topic::name)
+                .collect(Collectors.toCollection(TreeSet::new));
+        pendingBrokers = metadata.nodes().size();
+        unlistedBrokers = Math.max(1, pendingBrokers);
+        if (pendingBrokers == 0) {
+            finish();
+        }
+        for (Node node : metadata.nodes().values()) {
+            source.connect(node.id(), this::checkAcls, failure -> brokerDone());
+        }
+    }
+
+    private void checkAcls(Connection connection) {
+        if (aclsRequested || connection.version(ApiKeys.METADATA.id).orElse(0) < OPERATIONS_VERSION) {
+            listGroups(connection);
+            return;
+        }
+        aclsRequested = true;
+        MetadataRequestData request = new MetadataRequestData()
+                .setAllowAutoTopicCreation(false)
+                .setIncludeTopicAuthorizedOperations(true)
+                .setTopics(topics.stream()
+                        .filter(mirror::covers)
+                        .map(name -> new MetadataRequestData.MetadataRequestTopic().setName(name))
+                        .toList());
+        mirror.onLoop(
+                connection.send(request),
+                reply -> {
+                    try (reply) {
+                        ((MetadataResponseData) reply.body())
+                                .topics()
+                                .forEach(topic -> onOperations(topic.name(), topic.topicAuthorizedOperations()));
+                    }
+                    listGroups(connection);
+                },
+                failure -> listGroups(connection));
+    }
+
+    private void onOperations(String topic, int operations) {
+        // Every visible topic has DESCRIBE; without it, the source does not report operations.
+        if (has(operations, AclOperation.DESCRIBE)) {
+            for (AclOperation needed : List.of(AclOperation.READ, AclOperation.DESCRIBE_CONFIGS)) {
+                source.faults()
+                        .onResponse(
+                                needed,
+                                topic,
+                                (has(operations, needed) ? Errors.NONE : Errors.TOPIC_AUTHORIZATION_FAILED).code());
+            }
+        }
+    }
+
+    private static boolean has(int operations, AclOperation operation) {
+        return (operations & (1 << operation.code())) != 0;
+    }
+
+    private void listGroups(Connection connection) {
+        mirror.onLoop(
+                connection.send(new ListGroupsRequestData()).whenComplete((reply, failure) -> connection.close()),
+                reply -> {
+                    try (reply) {
+                        ListGroupsResponseData response = (ListGroupsResponseData) reply.body();
+                        response.groups().forEach(group -> groups.add(group.groupId()));
+                        unlistedBrokers -= response.errorCode() == 0 ? 1 : 0;
+                    }
+                    brokerDone();
+                },
+                failure -> brokerDone());
+    }
+
+    private void brokerDone() {
+        if (--pendingBrokers == 0) {
+            finish();
+        }
+    }
+
+    private void finish() {
+        if (finished) {
+            return;
+        }
+        finished = true;
+        SourceCheck check = new SourceCheck(new ArrayList<>(), new ArrayList<>());
+        boolean groupsKnown = topics != null && unlistedBrokers == 0;
+        mirror.config().filters().forEach((key, patterns) -> {
+            switch (key) {
+                case GROUPS_INCLUDE, GROUPS_EXCLUDE ->
+                    match(key, patterns, groupsKnown ? groups : null, "group of the source", check);
+                case PROPERTIES_EXCLUDE ->
+                    match(key, patterns, new TreeSet<>(mirror.cluster().configNames()), "topic config", check);
+                default -> match(key, patterns, topics, "topic of the source", check);
+            }
+        });
+        if (mirror.config().isSecured()
+                && topics != null
+                && topics.isEmpty()
+                && mirror.config().discovery() == null) {
+            check.warnings()
+                    .add(
+                            "the source lists no topic; if it has topics, the mirror's principal lacks READ and DESCRIBE_CONFIGS ACLs on them");
+        }
+        if (mirror.config().isSecured()
+                && groupsKnown
+                && groups.isEmpty()
+                && !mirror.config().syncs().groups().isEmpty()) {
+            check.warnings()
+                    .add(
+                            "the source lists no group; if it has groups, allow the mirror's principal DESCRIBE on them, or their offsets are not synced");
+        }
+        done.accept(check);
+    }
+
+    /** @param names null if the source has not listed them */
+    private static void match(
+            MirrorKey key, List<String> patterns, SortedSet<String> names, String subject, SourceCheck check) {
+        if (names == null) {
+            check.warnings().add(key.key() + " could not be checked against the source");
+        }
+        List<String> defaults = PatternList.split(key.fallback());
+        for (String pattern : patterns) {
+            boolean matchesNothing = false;
+            if (names != null) {
+                List<String> found = names.stream()
+                        .filter(TopicSelector.of(List.of(pattern), List.of())::includes)
+                        .toList();
+                check.matches()
+                        .add(new PatternMatch(
+                                key.key(),
+                                pattern,
+                                found.size(),
+                                found.stream().limit(EXAMPLES_MAX).toList()));
+                matchesNothing = found.isEmpty() && !defaults.contains(pattern);
+            }
+            PatternAdvice.warning(key.key(), pattern, matchesNothing, subject).ifPresent(check.warnings()::add);
+        }
+    }
+}

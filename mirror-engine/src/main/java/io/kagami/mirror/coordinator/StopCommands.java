@@ -1,0 +1,221 @@
+package io.kagami.mirror.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Receipt;
+import io.kagami.mirror.core.ReceiptText;
+import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.sync.Syncs;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Runs stop commands: writes one metadata record for all topics of a command, and responds when each has its receipt. Used on the mirror's loop only. */
+final class StopCommands {
+    /** After this time the command reports what is unfinished; the stop continues. */
+    private static final long TIMEOUT_MS = 30_000;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLeaders leaders;
+    private final Discovery discovery;
+    private final Syncs syncs;
+    private final Receipts receipts;
+    private final List<Waiting> waiting = new ArrayList<>();
+    private final Map<PendingStop, DrainRun> drains = new LinkedHashMap<>();
+
+    /** @param unfinished the topics that had no receipt when they were last checked */
+    private record Waiting(PendingStop stop, Set<String> topics, NavigableSet<String> unfinished) {}
+
+    StopCommands(
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            Discovery discovery,
+            Syncs syncs,
+            Receipts receipts) {
+        this.mirror = mirror;
+        this.source = source;
+        this.leaders = leaders;
+        this.discovery = discovery;
+        this.syncs = syncs;
+        this.receipts = receipts;
+    }
+
+    void stop(StopRequest request, List<String> warnings, CompletableFuture<List<TopicResult>> response) {
+        PendingStop stop = new PendingStop(mirror, request, warnings, response);
+        if (request.permits().contains(Permit.DRY_RUN)) {
+            syncs.compareGroups(new StopDryRun(mirror, source, leaders, receipts, stop)::start);
+            return;
+        }
+        leaders.statuses(stop.selection().names(), statuses -> {
+            List<String> topics =
+                    stop.admit(statuses).stream().map(LocalTopic::name).toList();
+            if (stop.drains() && (!topics.isEmpty() || request.hasPatterns())) {
+                DrainRun drain = new DrainRun(
+                        mirror, source, leaders, discovery, syncs, stop, statuses, result -> onDrained(stop, result));
+                drains.put(stop, drain);
+                drain.start();
+            } else {
+                record(stop, topics);
+            }
+        });
+    }
+
+    private void onDrained(PendingStop stop, DrainRun.Result result) {
+        drains.remove(stop);
+        result.refused()
+                .forEach((topic, reason) -> stop.add(new TopicResult(
+                        topic,
+                        Errors.REQUEST_TIMED_OUT.code(),
+                        "it was not drained in " + stop.request().timeoutMs() / 1000 + " s and is still mirrored: "
+                                + reason)));
+        stop.warnOfUnmirrored(result.sourceTopics());
+        result.drained()
+                .forEach(topic -> deletedEarlier(topic, result.statuses()).ifPresent(stop::warn));
+        String losses = new TreeMap<>(mirror.ledger().count(mirror.name()))
+                .entrySet().stream()
+                        .map(kind -> kind.getValue() + " " + kind.getKey())
+                        .collect(Collectors.joining(", "));
+        if (!result.drained().isEmpty() && !losses.isEmpty()) {
+            stop.warn("a drain does not undo earlier losses, and this mirror's ledger has entries (" + losses
+                    + "); see kagami ledger --mirror " + mirror.name());
+        }
+        receipts.onDrained(result.confirmed());
+        record(stop, result.drained());
+    }
+
+    /** A warning if the destination's retention has deleted records that the source still had at the last fetch. */
+    private static Optional<String> deletedEarlier(String topic, StatusSnapshot statuses) {
+        List<String> ranges = new ArrayList<>();
+        for (PartitionStatus part : statuses.of(topic)) {
+            part.log()
+                    .filter(at -> part.fetch().sourceStart() >= 0
+                            && at.startOffset() > part.fetch().sourceStart())
+                    .ifPresent(at -> ranges.add("[" + part.fetch().sourceStart() + ", " + at.startOffset()
+                            + ") of partition " + part.id().partition()));
+        }
+        return ranges.isEmpty()
+                ? Optional.empty()
+                : Optional.of("topic " + topic + " starts later than on the source; it lacks the offsets "
+                        + Texts.some(ranges));
+    }
+
+    /** The progress of the running drains. */
+    List<MirrorSync> drains() {
+        return drains.values().stream().map(DrainRun::progress).toList();
+    }
+
+    private void record(PendingStop stop, List<String> topics) {
+        if (topics.isEmpty()) {
+            await(stop, topics);
+            return;
+        }
+        mirror.onLoop(
+                mirror.cluster()
+                        .setDesired(
+                                mirror.name(),
+                                topics,
+                                Desired.STOPPED,
+                                stop.request().permits()),
+                done -> await(stop, topics),
+                stop::fail);
+    }
+
+    private void await(PendingStop stop, List<String> recorded) {
+        Set<String> topics = new TreeSet<>(recorded);
+        topics.addAll(stop.alreadyStopped());
+        Waiting command = new Waiting(stop, topics, new TreeSet<>(topics));
+        waiting.add(command);
+        leaders.applyDesiredStates(this::respondToFinished);
+        mirror.executor().after(TIMEOUT_MS, () -> respond(command));
+    }
+
+    void onReceipt(String topic) {
+        if (isFinished(topic)) {
+            waiting.forEach(command -> command.unfinished().remove(topic));
+            respondToFinished();
+        }
+    }
+
+    /** Checks each command only up to its first unfinished topic, because this runs once per receipt. */
+    private void respondToFinished() {
+        for (Waiting command : List.copyOf(waiting)) {
+            NavigableSet<String> unfinished = command.unfinished();
+            while (!unfinished.isEmpty() && isFinished(unfinished.first())) {
+                unfinished.pollFirst();
+            }
+            if (unfinished.isEmpty()) {
+                respond(command);
+            }
+        }
+    }
+
+    /** A receipt is written only after all partitions are writable. */
+    private boolean isFinished(String name) {
+        return mirror.cluster()
+                .topic(name)
+                .map(topic -> receipts.of(topic) != null)
+                .orElse(true);
+    }
+
+    private void respond(Waiting command) {
+        if (!waiting.remove(command)) {
+            return;
+        }
+        PendingStop stop = command.stop();
+        leaders.statuses(command.topics(), statuses -> {
+            command.topics()
+                    .forEach(topic ->
+                            stop.add(result(topic, stop.alreadyStopped().contains(topic), statuses)));
+            stop.respond();
+        });
+    }
+
+    private TopicResult result(String name, boolean already, StatusSnapshot statuses) {
+        Optional<LocalTopic> topic = mirror.cluster().topic(name);
+        Receipt receipt = topic.map(receipts::of).orElse(null);
+        if (receipt != null) {
+            String line = ReceiptText.line(receipt);
+            String before = "it was stopped already, at "
+                    + Instant.ofEpochMilli(receipt.stoppedAtMs()).truncatedTo(ChronoUnit.SECONDS) + ": ";
+            return new TopicResult(name, (short) 0, already ? before + line : line);
+        }
+        if (topic.isEmpty()) {
+            return TopicResults.ok(name);
+        }
+        String notes = Texts.some(statuses.of(name).stream()
+                .filter(part -> part.note() != null)
+                .map(part -> "partition " + part.id().partition() + ": " + part.note())
+                .toList());
+        String missing = statuses.of(name).stream().allMatch(PartitionStatus::writable)
+                ? "all partitions are writable, but the receipt is not written yet"
+                : "the stop is recorded and goes on; not all partitions are writable yet"
+                        + (notes.isEmpty() ? "" : " (" + notes + ")");
+        return new TopicResult(name, Errors.REQUEST_TIMED_OUT.code(), missing);
+    }
+
+    void close() {
+        drains.values().forEach(DrainRun::cancel);
+    }
+}

@@ -1,0 +1,127 @@
+package io.kagami.mirror.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.source.EndOffsets;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Reports what one stop command would do. Used on the mirror's loop only. */
+final class StopDryRun {
+    /** How long to wait for the source, which a stop does not need. */
+    private static final long SOURCE_TIMEOUT_MS = 3_000;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLeaders leaders;
+    private final Receipts receipts;
+    private final PendingStop stop;
+    private boolean reporting;
+
+    StopDryRun(
+            MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, Receipts receipts, PendingStop stop) {
+        this.mirror = mirror;
+        this.source = source;
+        this.leaders = leaders;
+        this.receipts = receipts;
+        this.stop = stop;
+    }
+
+    void start() {
+        TopicSelection selection = stop.selection();
+        mirror.executor().after(SOURCE_TIMEOUT_MS, this::onUnreachable);
+        source.metadata(
+                stop.request().hasPatterns() ? null : selection.names(),
+                metadata -> EndOffsets.read(
+                        source,
+                        SourceKey.of(selection.topics()),
+                        ends -> report(ends, SourceCluster.userTopics(metadata))),
+                failure -> onUnreachable());
+    }
+
+    private void onUnreachable() {
+        if (!reporting) {
+            stop.warn("the source did not respond; a stop works without it, a drain does not");
+            report(Map.of(), Set.of());
+        }
+    }
+
+    private void report(Map<SourceKey, EndOffsets.End> ends, Set<String> sourceTopics) {
+        if (reporting) {
+            return;
+        }
+        reporting = true;
+        leaders.statuses(stop.selection().names(), statuses -> {
+            List<LocalTopic> topics = stop.admit(statuses);
+            stop.alreadyStopped().forEach(topic -> add(topic, "it is stopped already"));
+            reportUnmirrored(sourceTopics);
+            topics.forEach(topic -> add(topic.name(), forecast(topic, statuses, ends)));
+            stop.respond();
+        });
+    }
+
+    private void reportUnmirrored(Set<String> sourceTopics) {
+        List<String> others = new ArrayList<>();
+        for (String name : stop.request().covered(sourceTopics)) {
+            if (stop.drains() && mirror.cluster().topic(name).isEmpty() && mirror.covers(name)) {
+                add(name, "is new on the source; would be mirrored first, then drained");
+            } else {
+                others.add(name);
+            }
+        }
+        stop.warnOfUnmirrored(others);
+    }
+
+    private void add(String topic, String text) {
+        stop.add(new TopicResult(topic, Errors.NONE.code(), text));
+    }
+
+    private String forecast(LocalTopic topic, StatusSnapshot statuses, Map<SourceKey, EndOffsets.End> ends) {
+        boolean drain = stop.drains();
+        List<PartitionStatus> parts = statuses.of(topic.name());
+        LongSummaryStatistics lags = parts.stream()
+                .mapToLong(
+                        part -> lag(part, ends.get(SourceKey.of(topic, part.id().partition()))))
+                .summaryStatistics();
+        List<String> facts = new ArrayList<>();
+        facts.add((drain ? "would become writable once it is drained; " : "would become writable; ")
+                + (lags.getMin() < 0 || parts.size() < topic.partitions()
+                        ? "its lag is not known"
+                        : "its lag is " + lags.getSum()));
+        if (parts.stream().anyMatch(part -> part.openTransaction() >= 0)) {
+            facts.add(drain ? "open transactions must end first" : "open transactions would be aborted");
+        }
+        List<String> failed = parts.stream()
+                .filter(part -> part.phase() == Phase.FAILED)
+                .map(part -> String.valueOf(part.id().partition()))
+                .toList();
+        if (!failed.isEmpty()) {
+            facts.add("partition " + Texts.some(failed) + " is FAILED");
+        }
+        List<String> differences = receipts.differences(topic);
+        if (!differences.isEmpty()) {
+            facts.add("as of the last sync" + (drain ? " (a drain syncs again)" : "") + ": "
+                    + String.join("; ", differences));
+        }
+        return String.join("; ", facts);
+    }
+
+    /** Negative if it is not known. */
+    private static long lag(PartitionStatus part, EndOffsets.End end) {
+        return end == null
+                ? -1
+                : part.log().map(log -> end.offset() - log.endOffset()).orElse(-1L);
+    }
+}

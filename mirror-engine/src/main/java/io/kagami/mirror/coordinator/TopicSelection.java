@@ -1,0 +1,73 @@
+package io.kagami.mirror.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * The topics of a mirror that a command's names and patterns select.
+ *
+ * @param refused the results of names and patterns that select nothing
+ */
+record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused) {
+    List<String> names() {
+        return topics.stream().map(LocalTopic::name).toList();
+    }
+
+    static TopicSelection of(MirrorContext mirror, List<String> words, List<String> exclude) {
+        Map<String, LocalTopic> ours = new TreeMap<>();
+        mirror.cluster().topicsOf(mirror.name()).forEach(topic -> ours.put(topic.name(), topic));
+        Map<String, LocalTopic> selected = new TreeMap<>();
+        List<TopicResult> refused = new ArrayList<>();
+        for (String word : words) {
+            boolean name = !word.equals(TopicSelector.ALL) && TopicSelector.plainName(word);
+            if (name && ours.containsKey(word)) {
+                selected.put(word, ours.get(word));
+            } else if (name) {
+                boolean exists = mirror.cluster().topic(word).isPresent();
+                refused.add(new TopicResult(
+                        word,
+                        exists
+                                ? MirrorError.TOPIC_NOT_IN_CLUSTER_MIRROR.code()
+                                : Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
+                        exists ? "it does not belong to mirror " + mirror.name() : "there is no such topic here"));
+            } else {
+                TopicSelector pattern = selector(List.of(word), exclude);
+                List<LocalTopic> matching = ours.values().stream()
+                        .filter(topic -> pattern.matches(topic.name()))
+                        .toList();
+                matching.forEach(topic -> selected.put(topic.name(), topic));
+                if (matching.isEmpty() && !word.equals(TopicSelector.ALL)) {
+                    refused.add(new TopicResult(
+                            word,
+                            Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
+                            "no topic of mirror " + mirror.name() + " matches"));
+                }
+            }
+        }
+        TopicSelector taken = selector(List.of(), exclude);
+        List<LocalTopic> topics = selected.values().stream()
+                .filter(topic -> taken.excludedBy(topic.name()) == null)
+                .sorted(Comparator.comparing(LocalTopic::name))
+                .toList();
+        return new TopicSelection(topics, refused);
+    }
+
+    /** @throws Refused if a pattern is invalid */
+    static TopicSelector selector(List<String> include, List<String> exclude) {
+        try {
+            return TopicSelector.of(include, exclude);
+        } catch (IllegalArgumentException e) {
+            throw new Refused(Errors.INVALID_REQUEST.code(), e.getMessage());
+        }
+    }
+}

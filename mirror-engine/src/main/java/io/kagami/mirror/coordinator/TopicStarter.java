@@ -1,0 +1,331 @@
+package io.kagami.mirror.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.EpochFence;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceConfigs;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.sync.TopicOverrides;
+import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Resolves what a start means and makes the topics: created like the source's, or an existing one taken over again. Loop only. */
+final class TopicStarter {
+    /** As many as share the costs of a change of metadata and of new directories well. */
+    private static final int TOPICS_AT_ONCE = 128;
+    /** Of many topics, the first few begin to be copied while the others are made. */
+    private static final int TOPICS_FIRST = 16;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLeaders leaders;
+    private final TopicOverrides overrides;
+
+    TopicStarter(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, SourceConfigs configs) {
+        this.mirror = mirror;
+        this.source = source;
+        this.leaders = leaders;
+        this.overrides = new TopicOverrides(mirror, configs);
+    }
+
+    /** Sentences on topic overrides that were not taken over, newest last, bounded. */
+    List<String> notes() {
+        return overrides.notes();
+    }
+
+    /** The start command. */
+    void start(
+            List<String> words,
+            List<String> exclude,
+            Set<Permit> permits,
+            Consumer<List<TopicResult>> done,
+            Consumer<Throwable> failed) {
+        source.topicsFor(
+                words,
+                answer -> {
+                    List<TopicResult> refused = new ArrayList<>();
+                    List<String> names;
+                    try {
+                        names = resolve(words, exclude, answer, refused);
+                    } catch (Refused e) {
+                        failed.accept(e);
+                        return;
+                    }
+                    startAll(names, answer, permits, results -> {
+                        List<TopicResult> all = new ArrayList<>(results);
+                        all.addAll(refused);
+                        done.accept(all);
+                    });
+                },
+                failed);
+    }
+
+    private List<String> resolve(
+            List<String> words, List<String> exclude, ClusterMetadata answer, List<TopicResult> refused) {
+        Map<String, Boolean> names = new LinkedHashMap<>();
+        TopicSelector taken = TopicSelection.selector(List.of(), exclude);
+        for (String word : words) {
+            boolean name = !word.equals(TopicSelector.ALL)
+                    && (answer.topics().containsKey(word) || TopicSelector.plainName(word));
+            if (name) {
+                startByName(word, taken, answer, names, refused);
+                continue;
+            }
+            TopicSelector pattern = TopicSelection.selector(List.of(word), exclude);
+            boolean any = false;
+            for (ClusterMetadata.Topic topic : answer.topics().values()) {
+                if (topic.errorCode() == 0
+                        && !topic.internal()
+                        && pattern.matches(topic.name())
+                        && byPattern(topic.name())) {
+                    names.put(topic.name(), true);
+                    any = true;
+                }
+            }
+            if (!any && !word.equals(TopicSelector.ALL)) {
+                refused.add(
+                        new TopicResult(
+                                word,
+                                Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
+                                "no topic at the source matches but excluded and stopped ones; a stopped topic is started by its full name only"));
+            }
+        }
+        return List.copyOf(names.keySet());
+    }
+
+    private void startByName(
+            String name,
+            TopicSelector taken,
+            ClusterMetadata answer,
+            Map<String, Boolean> names,
+            List<TopicResult> refused) {
+        String rule = mirror.config().exclude().excludedBy(name);
+        ClusterMetadata.Topic topic = answer.topics().get(name);
+        if (rule != null) {
+            refused.add(new TopicResult(
+                    name,
+                    Errors.INVALID_REQUEST.code(),
+                    "topics.exclude of the mirror has \"" + rule + "\", which matches"));
+        } else if (topic == null || topic.errorCode() != 0) {
+            Errors error = topic == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.forCode(topic.errorCode());
+            refused.add(new TopicResult(
+                    name,
+                    error.code(),
+                    "at the source: " + error.message()
+                            + (error == Errors.TOPIC_AUTHORIZATION_FAILED
+                                    ? " Add ACLs that allow the mirror's principal READ and DESCRIBE_CONFIGS on it."
+                                    : "")));
+        } else if (taken.excludedBy(name) == null) {
+            names.put(name, true);
+        }
+    }
+
+    /** Patterns pass over what is excluded and what was stopped by hand, in whatever mirror: it is somebody's topic now. */
+    private boolean byPattern(String topic) {
+        if (mirror.config().exclude().excludedBy(topic) != null) {
+            return false;
+        }
+        Optional<LocalTopic> local = mirror.cluster().topic(topic);
+        return local.isEmpty() || local.get().mirror() == null || local.get().desired() != Desired.STOPPED;
+    }
+
+    /** Starts the topics, a few at a time; {@code done} gets one result each. */
+    void startAll(List<String> names, ClusterMetadata answer, Set<Permit> permits, Consumer<List<TopicResult>> done) {
+        if (names.isEmpty()) {
+            done.accept(List.of());
+            return;
+        }
+        source.mirrors().paths(told -> {
+            List<TopicResult> refused = new ArrayList<>();
+            List<String> clear = new ArrayList<>();
+            for (String name : names) {
+                Optional<Failure> loop = source.mirrors().loop(name);
+                if (!told.ok()) {
+                    refused.add(new TopicResult(
+                            name,
+                            Errors.NETWORK_EXCEPTION.code(),
+                            "whether mirroring it would be a loop is not known: " + told.failure()));
+                } else if (loop.isPresent()) {
+                    refused.add(new TopicResult(
+                            name, Errors.INVALID_REQUEST.code(), loop.get().text()));
+                } else {
+                    clear.add(name);
+                }
+            }
+            startClear(clear, answer, permits, results -> {
+                refused.addAll(results);
+                done.accept(refused);
+            });
+        });
+    }
+
+    private void startClear(
+            List<String> names, ClusterMetadata answer, Set<Permit> permits, Consumer<List<TopicResult>> done) {
+        if (names.isEmpty()) {
+            done.accept(List.of());
+            return;
+        }
+        overrides.read(names, byTopic -> new Batch(names, answer, byTopic, permits, done).more());
+    }
+
+    /** Several topics on their way, at most {@link #TOPICS_AT_ONCE}. */
+    private final class Batch {
+        private final Deque<String> left;
+        private final ClusterMetadata answer;
+        private final Map<String, TopicOverrides.Initial> configs;
+        private final Consumer<List<TopicResult>> done;
+        private final List<TopicResult> results = new ArrayList<>();
+        private final Set<Permit> permits;
+        private final int all;
+        private int running;
+
+        Batch(
+                List<String> names,
+                ClusterMetadata answer,
+                Map<String, TopicOverrides.Initial> configs,
+                Set<Permit> permits,
+                Consumer<List<TopicResult>> done) {
+            this.left = new ArrayDeque<>(names);
+            this.all = names.size();
+            this.answer = answer;
+            this.configs = configs;
+            this.permits = permits;
+            this.done = done;
+        }
+
+        void more() {
+            int most = results.size() < TOPICS_FIRST ? TOPICS_FIRST : TOPICS_AT_ONCE;
+            while (running < most && !left.isEmpty()) {
+                running++;
+                String name = left.poll();
+                mirror.executor()
+                        .post(() -> startOne(
+                                answer.topics().get(name), configs.get(name).overrides(), permits, this::finished));
+            }
+        }
+
+        private void finished(TopicResult result) {
+            String notes = Stream.of(
+                            result.errorMessage(),
+                            configs.get(result.topic()).warning(),
+                            ExcludedTopics.isVendorTopic(mirror.config(), result.topic())
+                                    ? ExcludedTopics.VENDOR_ADVICE
+                                    : null)
+                    .filter(Objects::nonNull)
+                    .collect(Collectors.joining("; "));
+            results.add(
+                    result.errorCode() != 0 || notes.isEmpty()
+                            ? result
+                            : new TopicResult(result.topic(), (short) 0, notes));
+            running--;
+            if (results.size() == all) {
+                done.accept(results);
+            } else {
+                more();
+            }
+        }
+    }
+
+    private void startOne(
+            ClusterMetadata.Topic topic, Map<String, String> configs, Set<Permit> permits, Consumer<TopicResult> done) {
+        Optional<LocalTopic> local = mirror.cluster().topic(topic.name());
+        if (local.isEmpty()) {
+            create(topic, configs, permits.contains(Permit.DRY_RUN), done);
+            return;
+        }
+        LocalTopic here = local.get();
+        if (here.mirror() != null && here.desired() != Desired.STOPPED) {
+            if (!here.mirror().equals(mirror.name())) {
+                done.accept(new TopicResult(
+                        topic.name(),
+                        MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR.code(),
+                        "it belongs to mirror " + here.mirror()));
+            } else if (here.desired() == Desired.PAUSED) {
+                done.accept(TopicResults.invalidState(topic.name(), "it is paused: resume it"));
+            } else if (permits.contains(Permit.RECOPY)) {
+                done.accept(TopicResults.invalidState(
+                        topic.name(),
+                        "it is mirrored already; kagami mirrors --recover --mirror " + mirror.name() + " --topics "
+                                + topic.name() + " --recopy copies it anew"));
+            } else {
+                done.accept(new TopicResult(
+                        topic.name(), (short) 0, permits.contains(Permit.DRY_RUN) ? "it is mirrored already" : null));
+            }
+            return;
+        }
+        Uuid known = here.sourceTopicId() == null || here.sourceTopicId().equals(Uuid.ZERO_UUID)
+                ? here.topicId()
+                : here.sourceTopicId();
+        boolean wasMirrored = here.mirror() != null;
+        if (!topic.topicId().equals(known) && !(topic.topicId().equals(Uuid.ZERO_UUID) && wasMirrored)) {
+            done.accept(new TopicResult(
+                    topic.name(),
+                    Errors.INCONSISTENT_TOPIC_ID.code(),
+                    "a topic of that name exists here with id " + here.topicId() + "; the source's has "
+                            + topic.topicId() + ". To mirror that one from its start, delete the topic here first"
+                            + " (kafka-topics --delete)"));
+            return;
+        }
+        new ExistingTopicCheck(mirror, source, leaders, topic, here, permits, done).begin();
+    }
+
+    private void create(
+            ClusterMetadata.Topic topic, Map<String, String> configs, boolean dryRun, Consumer<TopicResult> done) {
+        Map<Integer, Integer> epochs = new HashMap<>();
+        for (PartitionInfo info : topic.partitions()) {
+            String refusal = EpochFence.refusal(info.leaderEpoch());
+            if (refusal != null) {
+                done.accept(new TopicResult(topic.name(), Errors.INVALID_REQUEST.code(), refusal));
+                return;
+            }
+            epochs.put(info.partition(), EpochFence.initial(info.leaderEpoch()));
+        }
+        if (dryRun) {
+            done.accept(new TopicResult(
+                    topic.name(),
+                    (short) 0,
+                    "would be created with " + epochs.size() + (epochs.size() == 1 ? " partition" : " partitions")
+                            + (configs.isEmpty() ? "" : " and the configs " + configs)));
+            return;
+        }
+        mirror.onLoop(
+                mirror.cluster().createMirrorTopic(mirror.name(), topic.name(), topic.topicId(), epochs, configs),
+                created -> done.accept(TopicResults.ok(topic.name())),
+                failure -> done.accept(
+                        startedMeanwhile(topic)
+                                ? TopicResults.ok(topic.name())
+                                : TopicResults.failed(topic.name(), failure)));
+    }
+
+    /** Discovery and a start command may create the same topic at the same time; whoever is second has what it wanted. */
+    private boolean startedMeanwhile(ClusterMetadata.Topic topic) {
+        return mirror.cluster()
+                .topic(topic.name())
+                .filter(here -> mirror.name().equals(here.mirror()) && here.desired() == Desired.MIRRORING)
+                .filter(here -> here.sourceTopicId().equals(topic.topicId()))
+                .isPresent();
+    }
+}

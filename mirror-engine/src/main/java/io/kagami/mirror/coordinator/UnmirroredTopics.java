@@ -1,0 +1,84 @@
+package io.kagami.mirror.coordinator;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Topics that are not mirrored, or not wholly, although it looks as if they should be: each is said once in the log, and in every description for as
+ * long as it lasts. Loop only.
+ */
+final class UnmirroredTopics {
+    private static final Logger LOG = LoggerFactory.getLogger(UnmirroredTopics.class);
+    private static final int NAMED_MAX = 10;
+
+    private final String mirror;
+    private final SortedSet<String> occupied = new TreeSet<>();
+    private final SortedMap<String, String> failed = new TreeMap<>();
+
+    UnmirroredTopics(String mirror) {
+        this.mirror = mirror;
+    }
+
+    /** All whose names are taken here by topics outside of this mirror. */
+    void occupied(SortedSet<String> now) {
+        for (String topic : now) {
+            if (!occupied.contains(topic)) {
+                warn(topic, "the name is taken here by a topic outside of this mirror");
+            }
+        }
+        occupied.clear();
+        occupied.addAll(now);
+    }
+
+    /** It could not be created, or could not grow; that is tried again at the next refresh. */
+    void failed(String topic, String why) {
+        if (!why.equals(failed.put(topic, why))) {
+            warn(topic, why);
+        }
+    }
+
+    void succeeded(String topic) {
+        failed.remove(topic);
+    }
+
+    /** Nothing is to be done for any other. */
+    void due(Collection<String> topics) {
+        failed.keySet().retainAll(topics);
+    }
+
+    private void warn(String topic, String why) {
+        LOG.atWarn()
+                .addKeyValue("mirror", mirror)
+                .addKeyValue("topic", topic)
+                .addKeyValue("reason", why)
+                .log("A topic of the source is not mirrored, or not wholly");
+    }
+
+    /** Sentences, bounded. */
+    List<String> notes() {
+        List<String> notes = new ArrayList<>();
+        if (!occupied.isEmpty()) {
+            notes.add("not mirrored, because topics outside of this mirror have these names here: " + some(occupied));
+        }
+        if (!failed.isEmpty()) {
+            notes.add("not mirrored, or not wholly: "
+                    + some(failed.entrySet().stream()
+                            .map(each -> each.getKey() + " (" + each.getValue() + ")")
+                            .toList()));
+        }
+        return notes;
+    }
+
+    private static String some(Collection<String> all) {
+        String named = all.stream().limit(NAMED_MAX).collect(Collectors.joining(", "));
+        return all.size() > NAMED_MAX ? named + " and " + (all.size() - NAMED_MAX) + " more" : named;
+    }
+}

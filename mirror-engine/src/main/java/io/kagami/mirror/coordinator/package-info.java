@@ -1,0 +1,7 @@
+/**
+ * Work that runs once per mirror: commands, topic discovery, drains, describe and receipts (KIP-1279's ClusterMirrorCoordinator).
+ *
+ * <p>A command validates its topics, writes their desired state to the metadata log, and waits for the leaders to reach it. This package sees partitions
+ * only through {@link io.kagami.mirror.status.PartitionLeaders}.
+ */
+package io.kagami.mirror.coordinator;

@@ -1,0 +1,116 @@
+package io.kagami.mirror.fetch;
+
+import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.source.FetchRequests;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.protocol.client.Connection;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/** Opens a fetcher's connections, checks the broker's Fetch version and cluster id, and backs off after failures. Used on the mirror's loop only. */
+final class FetchConnector {
+    private static final long RECONNECT_INITIAL_MS = 100;
+    private static final long RECONNECT_MAX_MS = 5000;
+
+    private final MirrorExecutor executor;
+    private final SourceCluster source;
+    private final int node;
+    private boolean busy;
+    private boolean closed;
+    private int failures;
+    private long lostAtMs;
+    private String trouble;
+
+    FetchConnector(MirrorExecutor executor, SourceCluster source, int node) {
+        this.executor = executor;
+        this.source = source;
+        this.node = node;
+    }
+
+    /** Whether it is connecting or backing off. */
+    boolean busy() {
+        return busy;
+    }
+
+    /** Since when and why the broker does not respond, or null. */
+    String trouble() {
+        return trouble;
+    }
+
+    /** At most one consumer runs. A connection to another cluster than the pinned one, or one that is made after {@link #close}, is dropped. */
+    void connect(Consumer<Connection> ok, Consumer<String> unusable, Consumer<Throwable> failed) {
+        busy = true;
+        source.connect(
+                node,
+                made -> {
+                    int version = made.version(ApiKeys.FETCH.id).orElse(-1);
+                    if (closed) {
+                        made.close();
+                    } else if (version < FetchRequests.VERSION_MIN) {
+                        busy = false;
+                        made.close();
+                        unusable.accept("source broker " + made.node() + " speaks Fetch up to version " + version
+                                + "; at least " + FetchRequests.VERSION_MIN + " is needed");
+                    } else {
+                        checkClusterId(made, ok, failed);
+                    }
+                },
+                failure -> {
+                    busy = false;
+                    failed.accept(failure);
+                });
+    }
+
+    private void checkClusterId(Connection made, Consumer<Connection> ok, Consumer<Throwable> failed) {
+        executor.onComplete(
+                made.send(new MetadataRequestData().setTopics(new ArrayList<>()).setAllowAutoTopicCreation(false)),
+                reply -> {
+                    busy = false;
+                    String id;
+                    try (reply) {
+                        id = ((MetadataResponseData) reply.body()).clusterId();
+                    }
+                    if (closed || !source.trusted(id)) {
+                        made.close();
+                        return;
+                    }
+                    source.reachable();
+                    ok.accept(made);
+                },
+                failure -> {
+                    busy = false;
+                    made.close();
+                    failed.accept(failure);
+                });
+    }
+
+    /** The broker has responded to a fetch. */
+    void succeeded() {
+        failures = 0;
+        trouble = null;
+    }
+
+    /** Records a failed or lost connection, and runs {@code retry} after the backoff. */
+    void backOff(Throwable why, Runnable retry) {
+        failures++;
+        lostAtMs = trouble == null ? executor.nowMs() : lostAtMs;
+        trouble = "source broker " + node + " does not answer since " + Instant.ofEpochMilli(lostAtMs) + ": "
+                + Texts.reason(why);
+        busy = true;
+        long delayMs = RetryPolicy.backoffMs(failures, RECONNECT_INITIAL_MS, RECONNECT_MAX_MS, executor.jitter());
+        executor.after(Math.max(delayMs, RECONNECT_INITIAL_MS / 2), () -> {
+            busy = false;
+            retry.run();
+        });
+    }
+
+    void close() {
+        closed = true;
+    }
+}

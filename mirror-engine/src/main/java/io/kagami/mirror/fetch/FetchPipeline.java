@@ -1,0 +1,178 @@
+package io.kagami.mirror.fetch;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.ByteRate;
+import io.kagami.mirror.core.EpochFence;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.BatchProbe;
+import io.kagami.mirror.source.OffsetLookup;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.RetentionCheck;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import org.apache.kafka.common.Uuid;
+
+/** The entry point of this package: fetches the partitions that this broker leads for one mirror. Used on the mirror's loop only. */
+public final class FetchPipeline {
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final FlightBudget budget;
+    private final ByteRate rate;
+    private final FetcherPool pool;
+    private final PriorityGate priority;
+    private final CompactionWatch compaction;
+    private final LogStartFollower starts;
+    private final RecreatedTopics recreated;
+    private final FetchResponseHandler responses;
+    private final Set<PartitionFetch> partitions = new LinkedHashSet<>();
+
+    /** @param budget shared by all mirrors of this broker */
+    public FetchPipeline(
+            MirrorContext mirror,
+            SourceCluster source,
+            FlightBudget budget,
+            BatchProbe probe,
+            RetentionCheck retention) {
+        this.mirror = mirror;
+        this.source = source;
+        this.budget = budget;
+        this.rate = new ByteRate(mirror.config().bytesPerSecond());
+        this.pool = new FetcherPool(mirror, source, this::newFetcher, this::waitsForPriority);
+        this.priority = new PriorityGate(mirror, () -> partitions, pool);
+        this.compaction = new CompactionWatch(mirror, pool);
+        this.starts = new LogStartFollower(mirror, retention);
+        this.recreated = new RecreatedTopics(mirror);
+        this.responses = new FetchResponseHandler(mirror, source, pool, compaction, starts, recreated, probe);
+    }
+
+    private SourceFetcher newFetcher(int node) {
+        return new SourceFetcher(mirror, source, node, rate, budget, responses);
+    }
+
+    /** Must precede the first {@link #add}. */
+    public void begin() {
+        priority.begin();
+    }
+
+    /** The partition is not fetched before {@link #start}. */
+    public PartitionFetch add(MirrorPartition id, Uuid sourceTopicId, PartitionOwner owner) {
+        PartitionFetch part = new PartitionFetch(mirror, source, id, sourceTopicId, owner);
+        partitions.add(part);
+        compaction.begin(part);
+        return part;
+    }
+
+    public void remove(PartitionFetch part) {
+        partitions.remove(part);
+        stop(part);
+    }
+
+    public void start(PartitionFetch part) {
+        part.assignment().start();
+        attach(part);
+    }
+
+    public void stop(PartitionFetch part) {
+        pool.stop(part);
+    }
+
+    /** Resumes fetching from the log end offset, if the partition is started and has no write in flight. */
+    public void attach(PartitionFetch part) {
+        pool.attach(part);
+    }
+
+    /** Interrupts fetching until {@link #attach}. A response in flight is discarded. */
+    public void detach(PartitionFetch part) {
+        pool.detach(part);
+    }
+
+    /** Applies the topic id that an upgraded source has assigned. */
+    public void identify(PartitionFetch part, Uuid sourceTopicId) {
+        if (!part.sourceKey().topicId().equals(sourceTopicId)) {
+            detach(part);
+            part.identify(sourceTopicId);
+            attach(part);
+        }
+    }
+
+    public boolean waitsForPriority(PartitionFetch part) {
+        return priority.holds(part);
+    }
+
+    public void recordRecreation(PartitionFetch part, Uuid newId) {
+        recreated.note(
+                part, newId.getLeastSignificantBits(), "the topic was created anew at the source with the id " + newId);
+    }
+
+    /** Reports each partition whose last batch differs from the source's or cannot be compared, then runs {@code done}. */
+    public void compareTails(List<PartitionFetch> parts, BiConsumer<PartitionFetch, String> failed, Runnable done) {
+        TailComparison.run(mirror, source, parts, failed, done);
+    }
+
+    /** Runs the checks that idle partitions would otherwise never get, and follows leader changes. */
+    public void onMetadataRefreshed() {
+        List<PartitionFetch> all = List.copyOf(partitions);
+        compaction.store(all);
+        responses.prove(all);
+        all.forEach(this::checkEpoch);
+        all.stream().filter(FetchPipeline::isMirroring).forEach(this::checkLogStart);
+        pool.rehome();
+    }
+
+    private void checkEpoch(PartitionFetch part) {
+        MirrorPartition id = part.id();
+        Optional<Position> log = mirror.local().position(id);
+        if (part.phase() != Phase.MIRRORING || log.isEmpty()) {
+            return;
+        }
+        boolean served = part.assignment().leaderErrors() == 0 && part.isConnected();
+        Optional<String> regression = served ? Optional.empty() : source.fallen(id.topic(), id.partition());
+        if (regression.isPresent()) {
+            part.owner().failed(Failure.permanent(regression.get()));
+            return;
+        }
+        EpochFence.Verdict verdict = EpochFence.judge(
+                part.seenEpoch(),
+                source.leader(id.topic(), id.partition()).epoch(),
+                log.get().leaderEpoch());
+        if (verdict.action() == EpochFence.Action.FAIL) {
+            part.owner().failed(Failure.permanent(verdict.text()));
+        } else if (verdict.target() >= 0) {
+            part.owner().raiseEpoch(verdict.target());
+        }
+    }
+
+    private static boolean isMirroring(PartitionFetch part) {
+        return part.phase() == Phase.MIRRORING && part.isWanted();
+    }
+
+    private void checkLogStart(PartitionFetch part) {
+        source.offsets()
+                .ask(new OffsetLookup.Question(part.id().topic(), part.id().partition(), -1, response -> {
+                    if (response.ok() && isMirroring(part)) {
+                        part.onSourceStart(Math.max(part.sourceStart(), response.sourceStart()));
+                        starts.follow(part);
+                    }
+                }));
+    }
+
+    /** Applies changed throttles, connection counts and priority topics. */
+    public void configured() {
+        rate.change(mirror.config().bytesPerSecond());
+        pool.configured();
+        priority.configured();
+    }
+
+    /** Appends in flight still complete. */
+    public void close() {
+        priority.close();
+        compaction.store(partitions);
+        pool.close();
+    }
+}

@@ -1,0 +1,385 @@
+package io.kagami.mirror.fetch;
+
+import io.kagami.log.StorageFault;
+import io.kagami.log.core.BatchWalker;
+import io.kagami.log.core.BatchWalker.Walk;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.BatchRules;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.FetchSession.Slot;
+import io.kagami.mirror.core.HoleCheck;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.SourceMark;
+import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.source.BatchProbe;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceCluster.Leader;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.records.RecordSlices;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** From an answer of the source to the local log: walk, judge, append, follow the log start. One bad partition is its own affair. Loop only. */
+final class FetchResponseHandler implements SourceFetcher.Listener {
+    private static final Logger LOG = LoggerFactory.getLogger(FetchResponseHandler.class);
+
+    private final MirrorContext mirror;
+    private final LogStartFollower starts;
+    private final SourceCluster source;
+    private final FetcherPool fetchers;
+    private final RecreatedTopics recreation;
+    private final BadBatches bad;
+    private final CompactionWatch compaction;
+    private final TailCheck tails;
+
+    FetchResponseHandler(
+            MirrorContext mirror,
+            SourceCluster source,
+            FetcherPool fetchers,
+            CompactionWatch compaction,
+            LogStartFollower starts,
+            RecreatedTopics recreation,
+            BatchProbe probe) {
+        this.mirror = mirror;
+        this.source = source;
+        this.fetchers = fetchers;
+        this.compaction = compaction;
+        this.starts = starts;
+        this.recreation = recreation;
+        this.tails = new TailCheck(probe);
+        this.bad = new BadBatches(mirror, fetchers);
+    }
+
+    @Override
+    public void onPartition(
+            SourceFetcher from, PartitionFetch part, Slot asked, PartitionData data, ResponseBuffer answer) {
+        source.faults().onResponse(AclOperation.READ, part.id().topic(), data.errorCode());
+        if (data.errorCode() != 0) {
+            onError(part, data);
+            return;
+        }
+        part.assignment().onServed();
+        if (from.byName() && createdAnew(part, asked, data)) {
+            return;
+        }
+        if (data.logStartOffset() >= 0) {
+            part.onSourceStart(data.logStartOffset());
+        }
+        if (data.highWatermark() >= 0) {
+            part.onHighWatermark(from, data.highWatermark());
+        }
+        if (data.divergingEpoch().endOffset() >= 0) {
+            part.owner()
+                    .diverged(
+                            data.divergingEpoch().epoch(), data.divergingEpoch().endOffset());
+            return;
+        }
+        ByteBuffer batches = RecordSlices.of(data);
+        if (batches.hasRemaining()) {
+            onBatches(from, part, asked, batches, answer);
+        } else {
+            starts.follow(part);
+        }
+    }
+
+    /** Asked by name, another topic that has it shows only in a log that goes back. */
+    private boolean createdAnew(PartitionFetch part, Slot asked, PartitionData data) {
+        SourceMark now = new SourceMark(asked.leaderEpoch(), data.logStartOffset(), data.highWatermark());
+        String why = part.checkMark(now);
+        if (why != null) {
+            recreation.note(part, -1, why);
+            part.owner().failed(Failure.permanent(why));
+        }
+        return why != null;
+    }
+
+    private void onBatches(
+            SourceFetcher from, PartitionFetch part, Slot asked, ByteBuffer batches, ResponseBuffer answer) {
+        Optional<Position> local = mirror.local().position(part.id());
+        if (offline(part)) {
+            part.owner().failed(Failure.storage("its log cannot be written here, see the server's log"));
+            return;
+        }
+        if (local.isEmpty()) {
+            fetchers.leaderError(part, false);
+            return;
+        }
+        Position at = local.get();
+        if (compaction.holdsBack(part, at, from.answeredBeforeMs())) {
+            return;
+        }
+        boolean empty = at.startOffset() == at.endOffset() && !part.isWriting();
+        Leader leader = source.leader(part.id().topic(), part.id().partition());
+        Walk walk = BatchWalker.walk(batches, true);
+        if (!empty && part.sourceStart() >= asked.offset() && !starts.keeps(part)) {
+            // the source keeps nothing of what is here, so nothing can be compared, and its first batch may reach below
+            // its start: ours goes first
+            from.move(part, asked);
+            starts.follow(part);
+            return;
+        }
+        long end = walk.nextOffset();
+        if (end - asked.offset() != walk.records() || walk.firstOffset() != asked.offset()) {
+            HoleCheck.Verdict holes = part.holes()
+                    .judge(
+                            batches,
+                            walk.validBytes(),
+                            asked.offset(),
+                            part.sourceEnd(),
+                            mirror.compacted(part.id().topic()));
+            if (holes instanceof HoleCheck.Verdict.Refuse refused) {
+                bad.met(from, part, asked, batches, Failure.retryable(refused.text()));
+                return;
+            }
+            int taken = ((HoleCheck.Verdict.Take) holes).bytes();
+            if (taken < walk.validBytes()) {
+                batches.limit(batches.position() + taken);
+                walk = BatchWalker.walk(batches, false);
+            }
+        }
+        BatchRules.Verdict verdict = BatchRules.judge(
+                walk,
+                new BatchRules.Facts(
+                        asked.offset(),
+                        asked.lastEpoch(),
+                        empty,
+                        source.fencingEpoch(leader.epoch()),
+                        at.leaderEpoch()));
+        if (verdict instanceof BatchRules.Verdict.Nothing) {
+            // the limit cut the first batch; it comes whole when the partition is first in an answer
+            from.move(part, asked);
+        } else if (verdict instanceof BatchRules.Verdict.Append append) {
+            append(from, part, asked, at, batches, walk, append, answer);
+        } else if (verdict instanceof BatchRules.Verdict.Fence) {
+            part.onBatchEpoch(walk.maxEpoch());
+            part.owner().epochTooLow();
+        } else if (verdict instanceof BatchRules.Verdict.RefreshMetadata refresh) {
+            part.owner().note(refresh.text());
+            mirror.meters().fetchError("UNKNOWN_SOURCE_EPOCH");
+            fetchers.leaderError(part, false);
+        } else if (verdict instanceof BatchRules.Verdict.Failed failed) {
+            if (failed.failure().permanent()) {
+                part.owner().failed(failed.failure());
+            } else {
+                bad.met(from, part, asked, batches, failed.failure());
+            }
+        } else {
+            throw new AssertionError(verdict);
+        }
+    }
+
+    private void append(
+            SourceFetcher from,
+            PartitionFetch part,
+            Slot asked,
+            Position at,
+            ByteBuffer batches,
+            Walk walk,
+            BatchRules.Verdict.Append verdict,
+            ResponseBuffer answer) {
+        ByteBuffer good = batches.slice(batches.position(), verdict.bytes());
+        part.onBatchEpoch(walk.maxEpoch());
+        // a leader that is written to reads its high watermark first and then its batches, which may go beyond it
+        part.onRecordsUpTo(walk.nextOffset());
+        if (verdict.raiseTo() >= 0) {
+            part.owner().raiseEpoch(verdict.raiseTo());
+        }
+        CompletionStage<AppendOutcome> append;
+        if (verdict.restartAt() >= 0) {
+            // the source's log starts inside its first batch: two steps here, so nothing is fetched ahead of them
+            fetchers.detach(part);
+            long base = verdict.restartAt();
+            append = mirror.local().restartAt(part.id(), base).thenCompose(moved -> mirror.local()
+                    .appendMirrored(part.id(), base, good));
+        } else {
+            from.move(
+                    part,
+                    new Slot(
+                            walk.nextOffset(),
+                            walk.lastEpoch(),
+                            asked.leaderEpoch(),
+                            mirror.config().fetch().partitionBytes()));
+            // after a batch that was put aside the log ends before it
+            boolean skips = part.badBatches().next(at.endOffset(), asked.leaderEpoch()) == asked.offset();
+            long end = skips ? at.endOffset() : asked.offset();
+            append = tails.of(part, from.connection(), at)
+                    .thenCompose(proven -> mirror.local().appendMirrored(part.id(), end, good));
+        }
+        part.beginWrite();
+        answer.retain();
+        long generation = part.generation();
+        append.whenComplete((outcome, failure) -> {
+            answer.release();
+            mirror.executor().post(() -> onAppended(part, generation, walk, verdict.bytes(), outcome, failure));
+        });
+    }
+
+    /** Looks at those too for which nothing new came since their connection was made; asked at every refresh. */
+    void prove(Collection<PartitionFetch> parts) {
+        for (PartitionFetch part : parts) {
+            Connection connection =
+                    part.fetcher() == null ? null : part.fetcher().connection();
+            Optional<Position> at = mirror.local().position(part.id());
+            if (connection != null
+                    && part.assignment().responded()
+                    && at.isPresent()
+                    && !part.tail().startedOn(connection)) {
+                long generation = part.generation();
+                tails.of(part, connection, at.get()).whenComplete((proven, why) -> {
+                    if (why instanceof TailCheck.Missing missing
+                            && missing.rewritten()
+                            && generation == part.generation()) {
+                        part.owner().failed(Failure.realign(missing.getMessage()));
+                    }
+                });
+            }
+        }
+    }
+
+    private void onAppended(
+            PartitionFetch part, long generation, Walk walk, int bytes, AppendOutcome outcome, Throwable failure) {
+        part.endWrite();
+        boolean current = generation == part.generation();
+        Throwable why = failure == null ? null : Causes.of(failure);
+        if (why instanceof TailCheck.Missing missing) {
+            if (current && missing.rewritten()) {
+                part.owner().failed(Failure.realign(missing.getMessage()));
+            } else if (current) {
+                part.owner().note(missing.getMessage());
+                fetchers.leaderError(part, false);
+            }
+        } else if (failure != null) {
+            String text = "local append at offset " + walk.firstOffset() + " failed: " + Texts.reason(why);
+            LOG.atError()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("partition", part)
+                    .setCause(why)
+                    .log("A mirrored append failed");
+            // an answer that came while the log went offline has taken the partition off its fetcher already
+            if (current || offline(part)) {
+                boolean storage = why instanceof StorageFault;
+                part.owner().failed(storage ? Failure.storage(text) : Failure.realign(text));
+            }
+        } else {
+            switch (outcome.result()) {
+                case APPENDED -> {
+                    part.onAppended(bytes, outcome.position().endOffset());
+                    mirror.meters().appended(part.id().topic(), bytes, walk.records(), walk.batches());
+                    part.owner().appended();
+                    starts.follow(part);
+                }
+                case STALE -> {
+                    if (current) {
+                        fetchers.detach(part); // fetched again from the real log end below
+                    }
+                }
+                case NOT_MIRRORED -> {
+                    if (current) {
+                        fetchers.leaderError(part, false);
+                    }
+                }
+                case EPOCH_TOO_LOW -> {
+                    if (current) {
+                        part.owner().epochTooLow();
+                    }
+                }
+            }
+        }
+        if (!part.isWriting()) {
+            part.owner().writesFinished();
+            fetchers.attach(part);
+        }
+    }
+
+    /** Its log was there when mirroring began, and the topic still is. */
+    private boolean offline(PartitionFetch part) {
+        return part.phase() == Phase.MIRRORING
+                && mirror.local().position(part.id()).isEmpty()
+                && mirror.cluster()
+                        .topic(part.id().topic())
+                        .filter(topic -> topic.topicId().equals(part.id().topicId()))
+                        .isPresent();
+    }
+
+    private void onError(PartitionFetch part, PartitionData data) {
+        Errors error = Errors.forCode(data.errorCode());
+        mirror.meters().fetchError(error.name());
+        switch (error) {
+            case OFFSET_OUT_OF_RANGE -> part.owner().outOfRange();
+            case NOT_LEADER_OR_FOLLOWER,
+                    FENCED_LEADER_EPOCH,
+                    UNKNOWN_LEADER_EPOCH,
+                    LEADER_NOT_AVAILABLE,
+                    REPLICA_NOT_AVAILABLE,
+                    OFFSET_NOT_AVAILABLE,
+                    KAFKA_STORAGE_ERROR,
+                    NOT_CONTROLLER -> fetchers.leaderError(part, hinted(part, data));
+            case UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INCONSISTENT_TOPIC_ID -> {
+                fetchers.leaderError(part, false);
+                part.owner().topicUnknown();
+            }
+            case TOPIC_AUTHORIZATION_FAILED ->
+                part.owner()
+                        .failed(Failure.untilResolved("the source refuses READ on topic "
+                                + part.id().topic() + "; add that ACL for the mirror's principal"));
+            default -> part.owner().failed(fetchFailure(error));
+        }
+    }
+
+    /** An outage within the source, such as of its remote store, may outlast any number of attempts. */
+    private static Failure fetchFailure(Errors error) {
+        String text = "the source answered a fetch with " + error.name();
+        boolean outage = error == Errors.UNKNOWN_SERVER_ERROR
+                || (error.exception() instanceof RetriableException && error != Errors.CORRUPT_MESSAGE);
+        return outage
+                ? Failure.untilResolved(text + "; see the source broker's log. The fetch is retried until it succeeds")
+                : Failure.retryable(text);
+    }
+
+    private boolean hinted(PartitionFetch part, PartitionData data) {
+        return source.hint(
+                part.id().topic(),
+                part.id().partition(),
+                data.currentLeader().leaderId(),
+                data.currentLeader().leaderEpoch());
+    }
+
+    @Override
+    public void onUncompared(List<PartitionFetch> parts) {
+        fetchers.identify(parts, part -> part.owner().sourceLeaderChanged());
+    }
+
+    @Override
+    public void onLost(SourceFetcher from, Throwable why) {
+        mirror.meters().fetchError("CONNECTION_LOST");
+        LOG.atDebug()
+                .addKeyValue("mirror", mirror.name())
+                .addKeyValue("sourceBroker", from.node())
+                .addKeyValue("reason", Texts.reason(why))
+                .log("Lost the connection to a source broker");
+        fetchers.refreshSoon();
+    }
+
+    @Override
+    public void onTooLarge(PartitionFetch part, String text) {
+        mirror.meters().fetchError("ANSWER_TOO_LARGE");
+        part.owner().failed(Failure.retryable(text));
+    }
+
+    @Override
+    public void onUnusable(SourceFetcher from, String text) {
+        from.parts().forEach(part -> part.owner().failed(Failure.retryable(text)));
+    }
+}

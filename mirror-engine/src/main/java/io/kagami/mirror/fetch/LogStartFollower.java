@@ -1,0 +1,84 @@
+package io.kagami.mirror.fetch;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.status.RetentionCheck;
+import io.kagami.mirror.status.RetentionCheck.Verdict;
+import io.kagami.protocol.Causes;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Moves local log start offsets after the source's, where {@link RetentionCheck} allows it. Used on the mirror's loop only. */
+final class LogStartFollower {
+    private static final Logger LOG = LoggerFactory.getLogger(LogStartFollower.class);
+    /** After this many checks without a verdict, appends no longer wait for the log start to move. */
+    private static final int FAILED_CHECKS_MAX = 3;
+
+    private final MirrorContext mirror;
+    private final RetentionCheck guard;
+    /** The partitions with a move under way, and how many of its checks have failed. */
+    private final Map<PartitionFetch, Integer> moving = new HashMap<>();
+
+    LogStartFollower(MirrorContext mirror, RetentionCheck guard) {
+        this.mirror = mirror;
+        this.guard = guard;
+    }
+
+    /** Whether the partition keeps records that the source has deleted, so that nothing may wait for its log start to move. */
+    boolean keeps(PartitionFetch part) {
+        return guard.keeps(part.id().topic()) || moving.getOrDefault(part, 0) >= FAILED_CHECKS_MAX;
+    }
+
+    /** The local log start follows the source's, also on idle topics and into the middle of a batch. */
+    void follow(PartitionFetch part) {
+        Optional<Position> local = mirror.local().position(part.id());
+        if (local.isEmpty() || moving.containsKey(part) || part.isWriting()) {
+            return;
+        }
+        Position at = local.get();
+        if (part.sourceStart() > part.reached(at.endOffset())) {
+            return; // a gap: whether anything is cut for it is up to retention.gap.policy
+        }
+        long target = Math.min(part.sourceStart(), at.endOffset());
+        if (target > at.startOffset() && part.phase() == Phase.MIRRORING) {
+            moving.put(part, 0);
+            long action = part.owner().action();
+            check(part, target, () -> part.owner().action() == action);
+        }
+    }
+
+    private void check(PartitionFetch part, long target, BooleanSupplier current) {
+        guard.check(part.id().topic(), current, verdict -> {
+            if (verdict == Verdict.DELETE) {
+                advance(part, target, current);
+            } else if (verdict == Verdict.UNKNOWN && current.getAsBoolean()) {
+                moving.merge(part, 1, Integer::sum);
+                check(part, target, current);
+            } else {
+                moving.remove(part);
+            }
+        });
+    }
+
+    private void advance(PartitionFetch part, long target, BooleanSupplier current) {
+        mirror.local().advanceStart(part.id(), target).whenComplete((moved, failure) -> mirror.executor()
+                .post(() -> {
+                    moving.remove(part);
+                    if (failure != null) {
+                        LOG.atWarn()
+                                .addKeyValue("mirror", mirror.name())
+                                .addKeyValue("partition", part)
+                                .addKeyValue("offset", target)
+                                .setCause(Causes.of(failure))
+                                .log("The log start could not follow the source's");
+                    } else if (current.getAsBoolean() && part.sourceStart() > target) {
+                        follow(part);
+                    }
+                }));
+    }
+}

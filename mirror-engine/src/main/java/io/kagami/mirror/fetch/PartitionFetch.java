@@ -1,0 +1,304 @@
+package io.kagami.mirror.fetch;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.HoleCheck;
+import io.kagami.mirror.core.OffsetRules;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.SourceMark;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.status.FetchStatus;
+import io.kagami.mirror.status.SourceEnd;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+
+/** One partition in the fetch pipeline: what the source has reported about it, and the private state of each stage. Used on the mirror's loop only. */
+public final class PartitionFetch {
+    /** How much longer than two fetch waits a measurement counts as current. */
+    private static final long CURRENT_MS = 5_000;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final MirrorPartition id;
+    private final PartitionOwner owner;
+    private final FetchAssignment assignment = new FetchAssignment();
+    private final HoleCheck holes = new HoleCheck();
+    private final BadBatches.State badBatches = new BadBatches.State();
+    private final TailCheck.State tail = new TailCheck.State();
+    private final CompactionWatch.State compaction = new CompactionWatch.State();
+
+    private SourceKey sourceKey;
+    private SourceMark mark = SourceMark.NONE;
+    private OptionalLong recreation = OptionalLong.empty();
+    private long sourceStart = -1;
+    private long sourceEnd = -1;
+    private long measuredAtMs = -1;
+    private long caughtUpAtMs = -1;
+    private int seenEpoch = -1;
+    private long mirroredBytes;
+    private int writesInFlight;
+
+    PartitionFetch(
+            MirrorContext mirror, SourceCluster source, MirrorPartition id, Uuid sourceTopicId, PartitionOwner owner) {
+        this.mirror = mirror;
+        this.source = source;
+        this.id = id;
+        this.owner = owner;
+        identify(sourceTopicId);
+    }
+
+    public MirrorPartition id() {
+        return id;
+    }
+
+    public SourceKey sourceKey() {
+        return sourceKey;
+    }
+
+    /** Requires that no fetcher has the partition. */
+    void identify(Uuid sourceTopicId) {
+        sourceKey = new SourceKey(id.topic(), sourceTopicId, id.partition());
+    }
+
+    PartitionOwner owner() {
+        return owner;
+    }
+
+    /** Null before the first state. */
+    public Phase phase() {
+        return owner.state() == null ? null : owner.state().phase();
+    }
+
+    FetchAssignment assignment() {
+        return assignment;
+    }
+
+    HoleCheck holes() {
+        return holes;
+    }
+
+    BadBatches.State badBatches() {
+        return badBatches;
+    }
+
+    TailCheck.State tail() {
+        return tail;
+    }
+
+    CompactionWatch.State compaction() {
+        return compaction;
+    }
+
+    SourceFetcher fetcher() {
+        return assignment.fetcher();
+    }
+
+    /** Whether the lifecycle wants the partition to be fetched. */
+    public boolean isWanted() {
+        return assignment.isWanted();
+    }
+
+    public boolean isAssigned() {
+        return fetcher() != null;
+    }
+
+    public boolean isConnected() {
+        return isAssigned() && fetcher().connected();
+    }
+
+    /** Changes whenever the partition is detached. A result from an earlier generation must be discarded. */
+    public long generation() {
+        return assignment.generation();
+    }
+
+    /** Counts an append or a truncation as in flight. No fetcher is assigned, and no pause or stop proceeds, until {@link #endWrite}. */
+    public void beginWrite() {
+        writesInFlight++;
+    }
+
+    public void endWrite() {
+        writesInFlight--;
+    }
+
+    public boolean isWriting() {
+        return writesInFlight > 0;
+    }
+
+    /** The source's log start offset, or -1. */
+    public long sourceStart() {
+        return sourceStart;
+    }
+
+    public void onSourceStart(long offset) {
+        sourceStart = offset;
+    }
+
+    long sourceEnd() {
+        return sourceEnd;
+    }
+
+    public long caughtUpAtMs() {
+        return caughtUpAtMs;
+    }
+
+    /** The largest batch epoch received, including batches that were not appended; -1 before the first. */
+    public int seenEpoch() {
+        return seenEpoch;
+    }
+
+    void onBatchEpoch(int epoch) {
+        seenEpoch = Math.max(seenEpoch, epoch);
+    }
+
+    /** The offset below which every batch is appended or quarantined, for a log that ends at {@code end}. */
+    long reached(long end) {
+        return badBatches.reached(end);
+    }
+
+    private long mirroredEnd() {
+        return mirror.local().position(id).map(log -> reached(log.endOffset())).orElse(-1L);
+    }
+
+    void onHighWatermark(SourceFetcher from, long highWatermark) {
+        long end = mirroredEnd();
+        if (assignment.responded()) {
+            // The previous high watermark was valid until the response before this one.
+            checkCaughtUp(end, from.measuredBeforeMs());
+        }
+        assignment.onHighWatermark();
+        updateSourceEnd(highWatermark);
+        measuredAtMs = from.requestedAtMs();
+        checkCaughtUp(end, measuredAtMs);
+    }
+
+    void onRecordsUpTo(long endOffset) {
+        updateSourceEnd(Math.max(sourceEnd, endOffset));
+    }
+
+    private void updateSourceEnd(long offset) {
+        if (sourceEnd != offset) {
+            mirror.local().sourceEnd(id, offset);
+        }
+        sourceEnd = offset;
+    }
+
+    void onAppended(int bytes, long endOffset) {
+        mirroredBytes += bytes;
+        checkCaughtUp(reached(endOffset), measuredAtMs);
+    }
+
+    /** Counts the session's last response as progress: responses omit a partition that has nothing new. */
+    void recordIdleProgress() {
+        if (isAssigned() && assignment.responded()) {
+            long atMs = lastMeasuredAtMs();
+            compaction.onFetched(checkCaughtUp(mirroredEnd(), atMs), atMs);
+        }
+    }
+
+    private boolean checkCaughtUp(long end, long atMs) {
+        boolean caughtUp = sourceEnd >= 0 && end >= sourceEnd;
+        if (caughtUp) {
+            caughtUpAtMs = Math.max(caughtUpAtMs, atMs);
+        }
+        return caughtUp;
+    }
+
+    /** Remembers the leader's offsets, and returns how they contradict the previous ones, or null. */
+    String checkMark(SourceMark now) {
+        String contradiction = mark.contradiction(now);
+        mark = now;
+        return contradiction;
+    }
+
+    /** Returns false if this incarnation of the source topic was noticed before. */
+    boolean noticeRecreation(long incarnation) {
+        OptionalLong previous = recreation;
+        recreation = OptionalLong.of(incarnation);
+        return !recreation.equals(previous);
+    }
+
+    /** Records the source leader epoch, if any, whose comparison the next fetcher need not repeat. */
+    public void onEpochsCompared(OptionalInt leaderEpoch) {
+        assignment.onCompared(leaderEpoch);
+    }
+
+    /** The records were compared, so source offsets that moved backwards earlier are no longer suspicious. */
+    public void onAligned() {
+        mark = SourceMark.NONE;
+    }
+
+    /** The whole log was truncated to be copied again. */
+    public void onLogEmptied() {
+        caughtUpAtMs = -1;
+    }
+
+    /** The log was last mirrored at this time, which bounds how long it may have missed tombstones. */
+    public void onEarlierStop(long stoppedAtMs) {
+        compaction.completeAtIfUnknown(stoppedAtMs);
+    }
+
+    /** An idle partition is omitted from the responses of its session, so the session's last response is its measurement. */
+    private long lastMeasuredAtMs() {
+        return measuredAtMs >= 0 && isAssigned() && assignment.responded()
+                ? Math.max(measuredAtMs, fetcher().measuredAtMs())
+                : measuredAtMs;
+    }
+
+    /** The source's end offset according to fetch responses. */
+    public SourceEnd fetchedEnd() {
+        return new SourceEnd(sourceEnd, lastMeasuredAtMs());
+    }
+
+    /** Whether fetch responses keep the source's end offset up to date. */
+    public boolean isCurrent() {
+        return assignment.responded()
+                && isConnected()
+                && !fetcher().throttled()
+                && mirror.executor().nowMs() - lastMeasuredAtMs()
+                        <= 2L * mirror.config().fetch().waitMs() + CURRENT_MS;
+    }
+
+    private long lag(long end) {
+        boolean known =
+                phase() == Phase.MIRRORING && source.isReachable() && isConnected() && sourceEnd >= 0 && end >= 0;
+        long lag = known ? OffsetRules.lag(sourceEnd, end, true) : -1;
+        // An old measurement still proves a backlog, but not its absence.
+        return lag == 0 && !isCurrent() ? -1 : lag;
+    }
+
+    /** @param polled a newer end offset from ListOffsets, which is reported while the lag is unknown */
+    public FetchStatus status(Optional<SourceEnd> polled) {
+        long end = mirroredEnd();
+        long lag = lag(end);
+        return new FetchStatus(
+                sourceStart,
+                polled.filter(newer -> lag < 0).orElseGet(this::fetchedEnd),
+                end,
+                lag,
+                caughtUpAtMs,
+                mirroredBytes,
+                assignment.responded(),
+                isAssigned() && assignment.leaderErrors() == 0 ? fetcher().answeredAtMs() : -1,
+                isAssigned() ? fetcher().slowedBy() : null);
+    }
+
+    /** Warnings for describe. */
+    public List<String> warnings() {
+        return Stream.of(
+                        compaction.suspect() ? CompactionWatch.SUSPECT : null,
+                        isAssigned() ? fetcher().trouble() : null)
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    @Override
+    public String toString() {
+        return id.toString();
+    }
+}

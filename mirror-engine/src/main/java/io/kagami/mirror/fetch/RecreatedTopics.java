@@ -1,0 +1,66 @@
+package io.kagami.mirror.fetch;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.LedgerEntry.Kind;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Writes into the loss ledger where the copy of a topic ends that is another one at the source now. Loop only. */
+final class RecreatedTopics {
+    private static final Logger LOG = LoggerFactory.getLogger(RecreatedTopics.class);
+    private static final long RETRY_MS = 1000;
+
+    private final MirrorContext mirror;
+
+    RecreatedTopics(MirrorContext mirror) {
+        this.mirror = mirror;
+    }
+
+    /**
+     * What the old topic had and is not here is lost. Written once for each new topic; the ledger ignores repeats after a restart.
+     *
+     * @param mark tells the new topic, -1 when nothing does
+     * @param why how it was noticed
+     */
+    void note(PartitionFetch part, long mark, String why) {
+        if (part.phase() != Phase.STOPPED && part.noticeRecreation(mark)) {
+            write(part, mark, why);
+        }
+    }
+
+    private void write(PartitionFetch part, long mark, String why) {
+        Optional<Position> at = mirror.local().position(part.id());
+        if (at.isEmpty()) {
+            mirror.executor().after(RETRY_MS, () -> write(part, mark, why));
+            return;
+        }
+        long end = at.get().endOffset();
+        LedgerEntry entry = new LedgerEntry(
+                mirror.executor().nowMs(),
+                mirror.name(),
+                part.id().topic(),
+                part.id().topicId(),
+                part.id().partition(),
+                Kind.SOURCE_RECREATED,
+                end,
+                Math.max(end, part.sourceEnd()) - 1,
+                mark,
+                -1,
+                why + "; nothing of it is appended, and what is here stays",
+                null);
+        mirror.onLoop(mirror.ledger().add(entry), written -> {}, failure -> {
+            LOG.atWarn()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("partition", part)
+                    .addKeyValue("reason", Texts.reason(failure))
+                    .log(
+                            "That a topic was created anew at the source could not be written to the ledger; trying again");
+            mirror.executor().after(RETRY_MS, () -> write(part, mark, why));
+        });
+    }
+}

@@ -1,0 +1,82 @@
+package io.kagami.mirror.fetch;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.TailSearch.Verdict;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.source.BatchProbe;
+import io.kagami.mirror.source.SourceCluster;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+
+/** Compares the last batch of partitions with the source's, since a diverged log can have the same end offset. Used on the mirror's loop only. */
+final class TailComparison {
+    private static final int IN_FLIGHT_MAX = 16;
+
+    private final MirrorContext mirror;
+    private final BatchProbe probe;
+    private final Deque<PartitionFetch> rest;
+    private final BiConsumer<PartitionFetch, String> failed;
+    private final Runnable done;
+    private int inFlight;
+
+    private TailComparison(
+            MirrorContext mirror,
+            SourceCluster source,
+            List<PartitionFetch> parts,
+            BiConsumer<PartitionFetch, String> failed,
+            Runnable done) {
+        this.mirror = mirror;
+        this.probe = new BatchProbe(mirror, source);
+        this.rest = new ArrayDeque<>(parts);
+        this.failed = failed;
+        this.done = done;
+    }
+
+    /** Reports each partition that differs or cannot be compared, then runs {@code done}. */
+    static void run(
+            MirrorContext mirror,
+            SourceCluster source,
+            List<PartitionFetch> parts,
+            BiConsumer<PartitionFetch, String> failed,
+            Runnable done) {
+        new TailComparison(mirror, source, parts, failed, done).next();
+    }
+
+    private void next() {
+        while (inFlight < IN_FLIGHT_MAX && !rest.isEmpty()) {
+            PartitionFetch part = rest.remove();
+            Optional<Position> local = mirror.local()
+                    .position(part.id())
+                    .filter(at -> Math.max(at.startOffset(), part.sourceStart()) < at.endOffset());
+            if (local.isPresent() && !isVouchedFor(part)) {
+                inFlight++;
+                probe.compare(part.id(), local.get().endOffset(), outcome -> mirror.executor()
+                        .post(() -> onOutcome(part, outcome)));
+            }
+        }
+        if (inFlight == 0) {
+            done.run();
+        }
+    }
+
+    /** A current fetch session whose connection has proven the tail would have reported a divergence. */
+    private boolean isVouchedFor(PartitionFetch part) {
+        return part.isCurrent()
+                && !part.fetcher().byName()
+                && part.tail().passedOn(part.fetcher().connection());
+    }
+
+    private void onOutcome(PartitionFetch part, BatchProbe.Outcome outcome) {
+        if (outcome instanceof BatchProbe.Outcome.NoAnswer none) {
+            failed.accept(part, "its last batch could not be compared with the source's: " + none.text());
+        } else if (outcome instanceof BatchProbe.Outcome.Beyond
+                || (outcome instanceof BatchProbe.Outcome.Compared compared && compared.verdict() == Verdict.OTHER)) {
+            failed.accept(part, "its last batch differs from the source's");
+        }
+        inFlight--;
+        next();
+    }
+}

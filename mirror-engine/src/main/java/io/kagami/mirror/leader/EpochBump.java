@@ -1,0 +1,69 @@
+package io.kagami.mirror.leader;
+
+import io.kagami.log.StorageFault;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.EpochFence;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.protocol.Causes;
+import java.util.Optional;
+
+/** Keeps one partition's leader epoch above the source's. Used on the mirror's loop only. */
+final class EpochBump {
+    private static final long LOCAL_WAIT_MS = 200;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLifecycle part;
+    private boolean raising;
+
+    EpochBump(MirrorContext mirror, SourceCluster source, PartitionLifecycle part) {
+        this.mirror = mirror;
+        this.source = source;
+        this.part = part;
+    }
+
+    /** The action of EPOCH_FENCING. It waits for the log to be online, and discards its result if another action has started. */
+    void fence(Runnable raised) {
+        long action = part.action();
+        Optional<Position> at = mirror.local().position(part.id());
+        if (at.isEmpty()) {
+            mirror.executor().after(LOCAL_WAIT_MS, () -> {
+                if (part.action() == action) {
+                    fence(raised);
+                }
+            });
+            return;
+        }
+        int known = source.leader(part.id().topic(), part.id().partition()).epoch();
+        int epoch = Math.max(Math.max(known, part.fetch().seenEpoch()), at.get().lastBatchEpoch());
+        mirror.onLoop(
+                mirror.local().raiseLeaderEpoch(part.id(), EpochFence.initial(epoch)),
+                done -> {
+                    if (part.action() == action) {
+                        raised.run();
+                    }
+                },
+                failure -> {
+                    if (part.action() == action) {
+                        String text = "raising the leader epoch failed: " + Texts.reason(failure);
+                        boolean storage = Causes.of(failure) instanceof StorageFault;
+                        part.failed(storage ? Failure.storage(text) : Failure.retryable(text));
+                    }
+                });
+    }
+
+    /** Appends continue meanwhile. */
+    void raiseInBackground(int target) {
+        if (raising) {
+            return;
+        }
+        raising = true;
+        mirror.onLoop(mirror.local().raiseLeaderEpoch(part.id(), target), done -> raising = false, failure -> {
+            raising = false;
+            part.note("the leader epoch could not be raised: " + Texts.reason(failure));
+        });
+    }
+}

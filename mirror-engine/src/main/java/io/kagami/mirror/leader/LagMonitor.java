@@ -1,0 +1,181 @@
+package io.kagami.mirror.leader;
+
+import io.kagami.mirror.LagMeters;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.Progress;
+import io.kagami.mirror.core.Stall;
+import io.kagami.mirror.fetch.PartitionFetch;
+import io.kagami.mirror.source.EndOffsets;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.status.FetchStatus;
+import io.kagami.mirror.status.SourceEnd;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Publishes a mirror's lag and finds stalled partitions. Where fetch responses give no current end offset, because a partition is paused, failed or
+ * throttled, it polls the source. Used on the mirror's loop only.
+ */
+final class LagMonitor {
+    private static final long INTERVAL_MS = 1000;
+    private static final long PARTS_PER_SECOND = 2000;
+    private static final long POLL_MS = 5_000;
+    /** A source that is fetched from or polled, and silent for this long, counts as down. */
+    private static final long SILENT_MS_MAX = 12_000;
+
+    private record Sample(long sourceEnd, long atMs) {}
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final Supplier<Collection<PartitionLifecycle>> parts;
+    private final Predicate<PartitionFetch> heldBack;
+    private final Map<PartitionLifecycle, Sample> polled = new HashMap<>();
+    private final Map<PartitionLifecycle, Stall> stalls = new HashMap<>();
+    private Map<PartitionLifecycle, Progress> progress = Map.of();
+    private MirrorExecutor.Cancel timer = () -> {};
+    private long polledAtMs;
+    private boolean polling;
+
+    /** @param heldBack whether a partition waits for priority topics */
+    LagMonitor(
+            MirrorContext mirror,
+            SourceCluster source,
+            Supplier<Collection<PartitionLifecycle>> parts,
+            Predicate<PartitionFetch> heldBack) {
+        this.mirror = mirror;
+        this.source = source;
+        this.parts = parts;
+        this.heldBack = heldBack;
+        this.polledAtMs = mirror.executor().elapsedMs();
+    }
+
+    void publish() {
+        long nowMs = mirror.executor().elapsedMs();
+        Map<PartitionLifecycle, Progress> next = new HashMap<>();
+        Map<String, LagMeters.Lag> topics = new HashMap<>();
+        List<PartitionLifecycle> unmeasured = new ArrayList<>();
+        stalls.clear();
+        for (PartitionLifecycle part : parts.get()) {
+            if (part.phase() == Phase.STOPPING || part.phase() == Phase.STOPPED) {
+                continue;
+            }
+            FetchStatus fetch = part.fetch().status(Optional.empty());
+            long end = fetch.mirroredEnd();
+            Sample sample = newestSample(part, nowMs);
+            // Equal offsets prove nothing for a log that may have diverged.
+            boolean comparable = part.reportedPhase() == Phase.MIRRORING || part.phase() == Phase.PAUSED;
+            Progress now = progress.getOrDefault(part, Progress.since(nowMs))
+                    .observe(end, comparable ? sample.sourceEnd() : -1, sample.atMs(), nowMs);
+            now = part.phase() == Phase.PAUSED ? now.paused(nowMs) : now;
+            next.put(part, now);
+            long lag = fetch.lag();
+            if (lag != 0 && now.stalled(nowMs)) {
+                stalls.put(part, reason(part, fetch));
+            }
+            if (!part.fetch().isCurrent()) {
+                unmeasured.add(part);
+            }
+            topics.merge(
+                    part.id().topic(),
+                    new LagMeters.Lag(
+                            end < 0 ? 0 : Math.max(0, sample.sourceEnd() - end), lag < 0 ? 1 : 0, now.caughtUpAtMs()),
+                    LagMeters.Lag::plus);
+        }
+        progress = next;
+
+        boolean hangs = polling && nowMs - polledAtMs > POLL_MS && source.silentMs() > SILENT_MS_MAX;
+        mirror.meters()
+                .lag()
+                .publish(
+                        source.isReachable() && !source.isForeign() && source.silentMs() != Long.MAX_VALUE && !hangs,
+                        topics,
+                        stalls.values());
+        poll(unmeasured, nowMs);
+        // Many partitions are visited less often, so that an idle broker's cost stays constant.
+        timer = mirror.executor()
+                .after(Math.max(INTERVAL_MS, parts.get().size() * 1000L / PARTS_PER_SECOND), this::publish);
+    }
+
+    private Sample newestSample(PartitionLifecycle part, long nowMs) {
+        SourceEnd end = polledEnd(part).orElseGet(part.fetch()::fetchedEnd);
+        return new Sample(end.offset(), nowMs - Math.max(0, mirror.executor().nowMs() - end.measuredAtMs()));
+    }
+
+    /** The result of the last poll, if it is newer than the last fetch response. */
+    Optional<SourceEnd> polledEnd(PartitionLifecycle part) {
+        MirrorExecutor clock = mirror.executor();
+        return Optional.ofNullable(polled.get(part))
+                .map(poll -> new SourceEnd(poll.sourceEnd(), clock.nowMs() - (clock.elapsedMs() - poll.atMs())))
+                .filter(end -> end.measuredAtMs() > part.fetch().fetchedEnd().measuredAtMs());
+    }
+
+    void remove(PartitionLifecycle part) {
+        polled.remove(part);
+    }
+
+    /** While the source is unreachable, the fetchers and discovery do the retrying. */
+    private void poll(List<PartitionLifecycle> unmeasured, long nowMs) {
+        if (polling
+                || unmeasured.isEmpty()
+                || nowMs - polledAtMs < POLL_MS
+                || !source.isReachable()
+                || source.isForeign()) {
+            return;
+        }
+        polling = true;
+        polledAtMs = nowMs;
+        List<SourceKey> keys =
+                unmeasured.stream().map(part -> part.fetch().sourceKey()).toList();
+        source.metadata(
+                unmeasured.stream().map(part -> part.id().topic()).distinct().toList(),
+                metadata -> EndOffsets.read(source, keys, ends -> {
+                    polling = false;
+                    for (PartitionLifecycle part : parts.get()) {
+                        EndOffsets.End end = ends.get(part.fetch().sourceKey());
+                        if (end != null && end.error() == null) {
+                            polled.put(part, new Sample(end.offset(), nowMs));
+                        }
+                    }
+                }),
+                failure -> polling = false);
+    }
+
+    private Stall reason(PartitionLifecycle part, FetchStatus fetch) {
+        if (fetch.mirroredEnd() < 0) {
+            return Stall.LOG_OFFLINE;
+        }
+        if (part.reportedPhase() == Phase.FAILED
+                || (part.state() != null && part.state().retryAttempt() != 0 && !fetch.responded())) {
+            return Stall.FAILED;
+        }
+        if (!source.isReachable()
+                || source.silentMs() > SILENT_MS_MAX
+                || (part.fetch().isAssigned() && !part.fetch().isConnected())) {
+            return Stall.SOURCE_UNREACHABLE;
+        }
+        if (part.phase() != Phase.MIRRORING) {
+            return Stall.ALIGNMENT;
+        }
+        if (!part.fetch().isAssigned()) {
+            return heldBack.test(part.fetch()) ? Stall.PRIORITY : Stall.NOT_FETCHING;
+        }
+        return fetch.slowedBy() != null ? Stall.THROTTLED : Stall.NO_DATA;
+    }
+
+    Optional<Stall> stall(PartitionLifecycle part) {
+        return Optional.ofNullable(stalls.get(part));
+    }
+
+    void close() {
+        timer.cancel();
+    }
+}

@@ -1,0 +1,248 @@
+package io.kagami.mirror.leader;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Windows;
+import io.kagami.mirror.align.Alignment;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.PartitionState;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.fetch.FetchPipeline;
+import io.kagami.mirror.fetch.FlightBudget;
+import io.kagami.mirror.fetch.PartitionFetch;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.BatchProbe;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.FencedOffset;
+import io.kagami.mirror.status.LeaderEvents;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.RetentionCheck;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.status.StopReport;
+import io.kagami.mirror.status.TruncationPreview;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+
+/** The entry point of this package: runs the partitions that this broker leads for one mirror, and serves requests about them. Used on the mirror's loop only. */
+public final class MirrorLeader implements PartitionLeaders {
+    private static final long RELOAD_AFTER_MS = 1000;
+    private static final int REPORTS_IN_FLIGHT = 1000;
+
+    private final MirrorContext mirror;
+    private final PartitionRegistry partitions = new PartitionRegistry();
+    private final PartitionLifecycle.Shared shared;
+    private final StopPositions positions;
+    private final FencedCommits commits;
+    /** States from the journal whose partitions are not loaded yet. */
+    private final Map<MirrorPartition, PartitionState> stored = new HashMap<>();
+
+    private long actions;
+    private boolean started;
+    private boolean closed;
+
+    public MirrorLeader(
+            MirrorContext mirror,
+            SourceCluster source,
+            FlightBudget budget,
+            RetentionCheck retention,
+            LeaderEvents events) {
+        this.mirror = mirror;
+        this.positions = new StopPositions(mirror, source);
+        this.commits = new FencedCommits(mirror, partitions);
+        BatchProbe probe = new BatchProbe(mirror, source);
+        FetchPipeline fetchers = new FetchPipeline(mirror, source, budget, probe, retention);
+        this.shared = new PartitionLifecycle.Shared(
+                source,
+                fetchers,
+                new Alignment(mirror, source, probe, retention),
+                new StopRunner(mirror, positions, events),
+                new LagMonitor(mirror, source, partitions::all, fetchers::waitsForPriority),
+                events,
+                () -> ++actions,
+                this::onReleased);
+    }
+
+    /** Resumes every partition in its stored state. Requires that the journal is loaded. */
+    public void begin() {
+        started = true;
+        stored.putAll(mirror.journal().states(mirror.name()));
+        shared.fetchers().begin();
+        reconcile();
+        shared.lag().publish();
+        mirror.executor().after(RELOAD_AFTER_MS, () -> partitions.all().forEach(PartitionLifecycle::reloadState));
+    }
+
+    /** Loads new partitions, applies changed desired states, and drops partitions that have left the mirror. */
+    public void reconcile() {
+        if (closed || !started) {
+            return;
+        }
+        Set<MirrorPartition> current = new HashSet<>();
+        for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
+            for (int partition = 0; partition < topic.partitions(); partition++) {
+                MirrorPartition id = new MirrorPartition(mirror.name(), topic.name(), topic.topicId(), partition);
+                current.add(id);
+                partitions.find(id).orElseGet(() -> load(id, topic)).reconcile(topic);
+            }
+        }
+        partitions.all().stream()
+                .filter(part -> !current.contains(part.id()))
+                .toList()
+                .forEach(this::drop);
+    }
+
+    private PartitionLifecycle load(MirrorPartition id, LocalTopic topic) {
+        PartitionLifecycle part = new PartitionLifecycle(mirror, shared, id, topic.sourceTopicId(), stored.remove(id));
+        partitions.add(part);
+        return part;
+    }
+
+    private void drop(PartitionLifecycle part) {
+        partitions.remove(part);
+        part.close();
+        shared.fetchers().remove(part.fetch());
+        shared.lag().remove(part);
+    }
+
+    private void onReleased(String topic) {
+        if (partitions.of(topic).stream().allMatch(PartitionLifecycle::isWritable)) {
+            shared.events().writable(topic);
+        }
+    }
+
+    public void configured() {
+        shared.fetchers().configured();
+    }
+
+    /** The source's address now belongs to another cluster. */
+    public void onWrongCluster() {
+        for (PartitionLifecycle part : partitions.all()) {
+            if (part.phase() != Phase.STOPPED) {
+                part.failed(Failure.permanent(shared.source().foreignText()));
+            }
+        }
+    }
+
+    /** What {@link #statuses} would respond at this moment. */
+    public StatusSnapshot snapshot(Collection<String> topics) {
+        Map<String, List<PartitionStatus>> byTopic = new HashMap<>();
+        for (String topic : topics) {
+            byTopic.put(
+                    topic,
+                    partitions.of(topic).stream()
+                            .map(PartitionLifecycle::status)
+                            .toList());
+        }
+        return new StatusSnapshot(byTopic);
+    }
+
+    /** Requests are served in order and never within the call, as they would be by another broker. */
+    private void serve(Runnable request) {
+        mirror.executor().post(() -> {
+            if (!closed) {
+                request.run();
+            }
+        });
+    }
+
+    @Override
+    public void statuses(Collection<String> topics, Consumer<StatusSnapshot> then) {
+        serve(() -> then.accept(snapshot(topics)));
+    }
+
+    @Override
+    public void applyDesiredStates(Runnable then) {
+        serve(() -> {
+            reconcile();
+            then.run();
+        });
+    }
+
+    @Override
+    public void sourceRefreshed() {
+        serve(shared.fetchers()::onMetadataRefreshed);
+    }
+
+    @Override
+    public void fail(String topic, int firstPartition, String reason) {
+        serve(() -> {
+            for (PartitionLifecycle part : partitions.of(topic)) {
+                boolean alreadyFailed =
+                        part.phase() == Phase.FAILED && part.state().retryAttempt() < 0;
+                if (part.id().partition() >= firstPartition && part.phase() != Phase.STOPPED && !alreadyFailed) {
+                    part.failed(Failure.permanent(reason));
+                }
+            }
+        });
+    }
+
+    @Override
+    public void recordRecreation(String topic, Uuid newId) {
+        serve(() -> partitions.of(topic).forEach(part -> shared.fetchers().recordRecreation(part.fetch(), newId)));
+    }
+
+    @Override
+    public void compareTails(Collection<String> topics, Consumer<Map<String, String>> then) {
+        serve(() -> {
+            Map<String, String> reasons = new HashMap<>();
+            List<PartitionFetch> parts = topics.stream()
+                    .flatMap(topic -> partitions.of(topic).stream())
+                    .map(PartitionLifecycle::fetch)
+                    .toList();
+            shared.fetchers()
+                    .compareTails(
+                            parts,
+                            (part, reason) -> reasons.put(
+                                    part.id().topic(), "partition " + part.id().partition() + ": " + reason),
+                            () -> then.accept(Map.copyOf(reasons)));
+        });
+    }
+
+    @Override
+    public void previewTruncation(
+            LocalTopic topic,
+            Set<Permit> permits,
+            List<KnownCommon.Memory> sourceMemory,
+            Consumer<TruncationPreview> then) {
+        serve(() -> shared.alignment().preview(topic, permits, sourceMemory, then));
+    }
+
+    @Override
+    public void stopReports(LocalTopic topic, Consumer<List<StopReport>> then) {
+        List<StopReport> reports = new ArrayList<>();
+        serve(() -> Windows.run(
+                List.copyOf(partitions.of(topic.name())),
+                REPORTS_IN_FLIGHT,
+                (part, next) -> positions.report(part, topic.desiredIndex(), report -> {
+                    reports.add(report);
+                    next.run();
+                }),
+                () -> then.accept(List.copyOf(reports))));
+    }
+
+    @Override
+    public void commit(
+            String group, List<FencedOffset> offsets, Consumer<Set<At>> applied, Consumer<Throwable> failed) {
+        serve(() -> mirror.onLoop(commits.commit(group, offsets), applied, failed));
+    }
+
+    /** Stops fetching. Stored states are unchanged, and appends in flight still complete. */
+    public void close() {
+        closed = true;
+        shared.lag().close();
+        partitions.all().forEach(PartitionLifecycle::close);
+        shared.fetchers().close();
+        shared.stops().close();
+    }
+}

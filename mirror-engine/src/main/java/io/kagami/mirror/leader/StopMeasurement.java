@@ -1,0 +1,70 @@
+package io.kagami.mirror.leader;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.PartitionState;
+import io.kagami.mirror.core.StopFigures;
+import io.kagami.mirror.fetch.PartitionFetch;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.status.SourceEnd;
+import io.kagami.mirror.status.StopReport;
+import java.util.Optional;
+
+/** Records how far one partition was behind when its stop began. Used on the mirror's loop only. */
+final class StopMeasurement {
+    private final MirrorContext mirror;
+    private final PartitionFetch fetch;
+    private StopReport.Before result = StopReport.Before.UNKNOWN;
+    private String failure;
+    /** The stop that was measured; 0 before the first. */
+    private long stopId;
+
+    StopMeasurement(MirrorContext mirror, PartitionFetch fetch) {
+        this.mirror = mirror;
+        this.fetch = fetch;
+    }
+
+    StopReport.Before result() {
+        return result;
+    }
+
+    /** @param before the state before STOPPING, or null */
+    void onStopping(PartitionState before) {
+        failure = before == null ? null : before.errorMessage();
+    }
+
+    /** Must run before the partition leaves its fetcher. A stop that is resumed keeps its first measurement. */
+    void measure(Optional<SourceEnd> polled) {
+        long current = mirror.cluster()
+                .topic(fetch.id().topic())
+                .map(LocalTopic::desiredIndex)
+                .orElse(0L);
+        if (stopId != current) {
+            stopId = current;
+            StopFigures figures = mirror.local()
+                    .position(fetch.id())
+                    .map(log -> figures(log, polled))
+                    .orElse(StopFigures.UNKNOWN);
+            result = new StopReport.Before(figures, fetch.isCurrent(), failure);
+        }
+    }
+
+    private StopFigures figures(Position log, Optional<SourceEnd> polled) {
+        // A poll proves a backlog, but not its absence: a diverged log can have the same end offset.
+        SourceEnd end = polled.filter(newer -> newer.offset() > log.endOffset()).orElseGet(fetch::fetchedEnd);
+        if (end.offset() < 0) {
+            return StopFigures.UNKNOWN;
+        }
+        long offsets = log.endOffset() - log.startOffset();
+        long caughtUpAtMs = fetch.caughtUpAtMs();
+        boolean wasCaughtUp = log.endOffset() >= end.offset();
+        // A failed or paused partition has not fetched since the measurement.
+        boolean caughtUp = wasCaughtUp && failure == null && fetch.isWanted();
+        return new StopFigures(
+                wasCaughtUp && !caughtUp ? -1 : end.offset(),
+                end.measuredAtMs(),
+                caughtUp ? Math.max(caughtUpAtMs, end.measuredAtMs()) : caughtUpAtMs,
+                offsets == 0 ? -1 : (double) log.sizeInBytes() / offsets,
+                fetch.isWanted() && !fetch.isCurrent());
+    }
+}

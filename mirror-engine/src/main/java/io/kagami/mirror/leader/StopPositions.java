@@ -1,0 +1,69 @@
+package io.kagami.mirror.leader;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.StopReport;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/** Stores where each stop ended mirroring, and reads that back for receipts. Used on the mirror's loop only. */
+final class StopPositions {
+    /** Replaces the cluster id for a log that is not known to come from the source. */
+    private static final String NO_SOURCE = "";
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+
+    StopPositions(MirrorContext mirror, SourceCluster source) {
+        this.mirror = mirror;
+        this.source = source;
+    }
+
+    /** A partition that is stopped before its first alignment has mirrored nothing, so its position must not replace that of the previous stop. */
+    CompletionStage<LastPosition> store(PartitionLifecycle part, Position log, LastPosition position) {
+        MirrorPartition id = part.id();
+        boolean fromSource = !Lifecycle.neverAligned(part.state()) || log.startOffset() == log.endOffset();
+        boolean resumed = ofStop(sourceId(), id, position.stopId()).isPresent();
+        return mirror.journal()
+                .putLastPosition(
+                        resumed || fromSource ? sourceId() : NO_SOURCE, id.topicId(), id.partition(), position);
+    }
+
+    /** Reports the previous stop's position if this stop has stored none. */
+    void report(PartitionLifecycle part, long stopId, Consumer<StopReport> then) {
+        MirrorPartition id = part.id();
+        StopReport.Before before = part.beforeStop();
+        LastPosition position = ofStop(sourceId(), id, stopId)
+                .or(() -> ofStop(NO_SOURCE, id, stopId))
+                .or(() -> last(sourceId(), id))
+                .orElse(null);
+        if (position == null) {
+            then.accept(new StopReport(id, null, null, null, before));
+            return;
+        }
+        mirror.onLoop(
+                mirror.local().stopMarks(id, position.endOffset()),
+                marks -> then.accept(new StopReport(id, position, marks, null, before)),
+                failure -> then.accept(new StopReport(
+                        id, position, null, "its log cannot be read: " + Texts.reason(failure), before)));
+    }
+
+    private Optional<LastPosition> ofStop(String clusterId, MirrorPartition id, long stopId) {
+        return last(clusterId, id).filter(position -> position.stopId() == stopId);
+    }
+
+    private Optional<LastPosition> last(String clusterId, MirrorPartition id) {
+        return mirror.journal().lastPosition(clusterId, id.topicId(), id.partition());
+    }
+
+    private String sourceId() {
+        return Objects.requireNonNullElse(source.pinned(), NO_SOURCE);
+    }
+}

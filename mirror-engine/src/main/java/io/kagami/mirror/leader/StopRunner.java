@@ -1,0 +1,189 @@
+package io.kagami.mirror.leader;
+
+import io.kagami.mirror.Failpoint;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.StopSequence;
+import io.kagami.mirror.core.StopSequence.At;
+import io.kagami.mirror.ports.LocalPartitions;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.status.LeaderEvents;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Runs the {@link StopSequence} of all stopping partitions concurrently, without the source. A failed step is retried until it succeeds, with the reason in
+ * the partition's note. Used on the mirror's loop only.
+ */
+final class StopRunner {
+    private static final long LOCAL_WAIT_MS = 200;
+
+    private final MirrorContext mirror;
+    private final StopPositions positions;
+    private final LeaderEvents events;
+    private final List<Passing> passing = new ArrayList<>();
+    private boolean passingNow;
+    private boolean closed;
+
+    /** A partition that waits until no producer id up to this one can be allocated. */
+    private record Passing(long producerId, Runnable then, Consumer<Throwable> failed) {}
+
+    StopRunner(MirrorContext mirror, StopPositions positions, LeaderEvents events) {
+        this.mirror = mirror;
+        this.positions = positions;
+        this.events = events;
+    }
+
+    /**
+     * Starts the sequence from its first step, unless the topic was deleted. Requires that the partition has no write in flight.
+     *
+     * @param done runs when the partition may become writable
+     */
+    void begin(PartitionLifecycle part, Runnable done) {
+        mirror.cluster()
+                .topic(part.id().topic())
+                .filter(topic -> topic.topicId().equals(part.id().topicId()))
+                .ifPresent(topic -> {
+                    Failpoint.reached("stop:begun");
+                    new Run(part, StopSequence.begin(topic.desiredIndex()), done).next();
+                });
+    }
+
+    private static At at(Position log) {
+        return new At(log.endOffset(), log.highWatermark(), log.lastBatchEpoch(), log.leaderEpoch());
+    }
+
+    /** One partition's sequence. It ends early if the lifecycle starts another action. */
+    private final class Run {
+        private final PartitionLifecycle part;
+        private final long action;
+        private final Runnable done;
+        private StopSequence sequence;
+
+        Run(PartitionLifecycle part, StopSequence sequence, Runnable done) {
+            this.part = part;
+            this.action = part.action();
+            this.sequence = sequence;
+            this.done = done;
+        }
+
+        private boolean isCancelled() {
+            return part.action() != action;
+        }
+
+        void next() {
+            if (isCancelled()) {
+                return;
+            }
+            LocalPartitions local = mirror.local();
+            MirrorPartition id = part.id();
+            Position log = local.position(id).orElse(null);
+            if (log == null) {
+                part.note("the stop waits: its log takes no writes");
+                mirror.executor().after(LOCAL_WAIT_MS, this::next);
+                return;
+            }
+            switch (sequence.step()) {
+                case CLOSE -> await(local.closeMirror(id, false), position -> sequence.closed());
+                case FORCE -> await(local.force(id), flushed -> sequence.forced(at(flushed)));
+                case POSITION -> {
+                    LastPosition position = StopSequence.position(
+                            sequence.stopId(),
+                            mirror.name(),
+                            at(log),
+                            mirror.executor().nowMs());
+                    await(positions.store(part, log, position), sequence::positionStored);
+                }
+                case EPOCH -> {
+                    int epoch = sequence.epochFor(at(log), part.fetch().seenEpoch());
+                    await(local.raiseLeaderEpoch(id, epoch), raised -> sequence.epochRaised(at(raised)));
+                }
+                case ABORT -> await(local.abortOpen(id, sequence.epoch()), aborted -> sequence.aborted());
+                case RESET ->
+                    await(
+                            local.resetProducers(id, sequence.epoch()),
+                            reset -> sequence.reset(at(reset.position()), reset.maxProducerId()));
+                case PRODUCER_IDS -> {
+                    passing.add(
+                            new Passing(sequence.maxProducerId(), () -> advance(sequence::idsPassed), this::failed));
+                    passNext();
+                }
+                case DONE ->
+                    events.beforeWritable(part.status(), sequence.position().endOffset(), this::finish);
+            }
+        }
+
+        private <T> void await(CompletionStage<T> step, Function<T, StopSequence> result) {
+            mirror.onLoop(step, value -> advance(() -> result.apply(value)), this::failed);
+        }
+
+        private void advance(Supplier<StopSequence> result) {
+            if (isCancelled()) {
+                return;
+            }
+            StopSequence next = result.get();
+            if (next.step() == sequence.step()) {
+                failed(new IllegalStateException("not all replicas have caught up"));
+                return;
+            }
+            Failpoint.reached("stop:after-" + sequence.step().name().toLowerCase(Locale.ROOT));
+            part.note(null);
+            sequence = next;
+            next();
+        }
+
+        private void failed(Throwable failure) {
+            if (isCancelled()) {
+                return;
+            }
+            sequence = sequence.failed();
+            part.note(sequence.step().doing() + " failed (" + sequence.attempts() + " times), trying again: "
+                    + Texts.reason(failure));
+            mirror.executor().after(sequence.pauseMs(mirror.executor().jitter()), this::next);
+        }
+
+        private void finish() {
+            if (!isCancelled()) {
+                part.note(null);
+                done.run();
+            }
+        }
+    }
+
+    /** Writes one metadata record, with the largest producer id, for all waiting partitions. */
+    private void passNext() {
+        if (passingNow || passing.isEmpty() || closed) {
+            return;
+        }
+        passingNow = true;
+        List<Passing> together = List.copyOf(passing);
+        passing.clear();
+        long largest = together.stream().mapToLong(Passing::producerId).max().orElse(-1);
+        mirror.onLoop(
+                largest < 0
+                        ? CompletableFuture.completedFuture(null)
+                        : mirror.cluster().passProducerId(largest),
+                passed -> {
+                    passingNow = false;
+                    together.forEach(each -> each.then().run());
+                    passNext();
+                },
+                failure -> {
+                    passingNow = false;
+                    together.forEach(each -> each.failed().accept(failure));
+                    passNext();
+                });
+    }
+
+    void close() {
+        closed = true;
+    }
+}

@@ -1,0 +1,350 @@
+package io.kagami.mirror.runtime;
+
+import io.kagami.mirror.EngineOptions;
+import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorEngine;
+import io.kagami.mirror.MirrorLoop;
+import io.kagami.mirror.MirrorMeters;
+import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.coordinator.MirrorCommands;
+import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.mirror.fetch.FlightBudget;
+import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.mirror.ports.LocalPartitions;
+import io.kagami.mirror.ports.LossLedger;
+import io.kagami.mirror.ports.MirrorJournal;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.SourceCheck;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.Transports;
+import io.kagami.protocol.client.ClientOptions;
+import io.kagami.protocol.client.ClusterClient;
+import io.kagami.protocol.client.NettyClusterClient;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.EventLoopGroup;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** All mirrors of this broker, one {@link MirrorLoop} each. */
+public final class RunningMirrors implements MirrorEngine {
+    private static final Logger LOG = LoggerFactory.getLogger(RunningMirrors.class);
+    private static final long CLOSE_WAIT_MS = 5000;
+
+    private final LocalPartitions local;
+    private final LocalCluster cluster;
+    private final MirrorJournal journal;
+    private final LossLedger ledger;
+    private final LocalGroups groups;
+    private final SyncedOffsets synced;
+    private EngineOptions options;
+    private final InstantSource clock;
+    private final MeterRegistry registry;
+    private final EventLoopGroup group;
+    private final Function<ClientOptions, ClusterClient> clients;
+    private final FlightBudget budget;
+    private final MirrorCredentials credentials;
+    private final int frameBytesMax;
+    private final Map<String, Entry> mirrors = new ConcurrentHashMap<>();
+    private boolean closed;
+
+    /** @param pending a look at the metadata is posted already: many changes in a row cost one */
+    private record Entry(
+            MirrorSpec spec, OpenRequests requests, MirrorLoop loop, Mirror mirror, AtomicBoolean pending) {
+        void reconcileSoon() {
+            if (pending.compareAndSet(false, true)) {
+                loop.post(() -> {
+                    pending.set(false);
+                    mirror.reconcile();
+                });
+            }
+        }
+    }
+
+    public RunningMirrors(
+            LocalPartitions local,
+            LocalCluster cluster,
+            MirrorJournal journal,
+            LossLedger ledger,
+            LocalGroups groups,
+            SyncedOffsets synced,
+            EngineOptions options,
+            MirrorCredentials credentials,
+            InstantSource clock,
+            MeterRegistry registry) {
+        this.local = local;
+        this.cluster = cluster;
+        this.journal = journal;
+        this.ledger = ledger;
+        this.groups = groups;
+        this.synced = synced;
+        this.options = options;
+        this.clock = clock;
+        this.credentials = credentials;
+        this.registry = registry;
+        this.group = Transports.newGroup(1, "mirror-io");
+        this.clients = clientOptions -> new NettyClusterClient(clientOptions, group);
+        this.frameBytesMax = options.frameBytesMax();
+        this.budget = new FlightBudget(options.inFlightBytesMax(), options.bytesPerSecond());
+    }
+
+    @Override
+    public void check(String mirror, Map<String, String> configs) {
+        MirrorConfig.parse(configs);
+    }
+
+    @Override
+    public synchronized void apply(Collection<MirrorSpec> specs) {
+        if (closed) {
+            return;
+        }
+        Set<String> wanted = new HashSet<>();
+        for (MirrorSpec spec : specs) {
+            wanted.add(spec.name());
+            Entry running = mirrors.get(spec.name());
+            if (running != null && !sameMirror(running.spec(), spec)) {
+                end(running);
+                running = null;
+            }
+            if (running == null) {
+                begin(spec);
+            } else {
+                reconfigure(running, spec).reconcileSoon();
+            }
+        }
+        for (String name : mirrors.keySet()) {
+            if (!wanted.contains(name)) {
+                end(mirrors.get(name));
+            }
+        }
+    }
+
+    /** Settings that hold for all mirrors; they may change at any time. Those that only a start can change stay as they are. */
+    public synchronized void configure(EngineOptions wanted) {
+        EngineOptions now = options.with(wanted);
+        if (closed || now.equals(options)) {
+            return;
+        }
+        options = now;
+        budget.rate(now.bytesPerSecond());
+        mirrors.values().forEach(entry -> entry.loop().post(() -> entry.mirror().configure(now)));
+    }
+
+    private static boolean sameMirror(MirrorSpec before, MirrorSpec after) {
+        // pinning is our own doing; with another pin it is another mirror of that name
+        return before.sourceClusterId() == null || Objects.equals(before.sourceClusterId(), after.sourceClusterId());
+    }
+
+    /** The mirror goes on with what it has; the others learn nothing of it. */
+    private Entry reconfigure(Entry running, MirrorSpec spec) {
+        if (running.spec().equals(spec)) {
+            return running;
+        }
+        MirrorConfig config = running.spec().configs().equals(spec.configs()) ? null : parse(spec);
+        Entry now = new Entry(spec, running.requests(), running.loop(), running.mirror(), running.pending());
+        mirrors.put(spec.name(), now);
+        if (config != null) {
+            LOG.atInfo().addKeyValue("mirror", spec.name()).log("The configuration of the mirror was changed");
+            now.loop().post(() -> now.mirror().configure(config, () -> client(spec.name(), config)));
+        }
+        return now;
+    }
+
+    private static MirrorConfig parse(MirrorSpec spec) {
+        MirrorConfig config = MirrorConfig.read(spec.configs());
+        if (!config.problems().isEmpty()) {
+            LOG.atError()
+                    .addKeyValue("mirror", spec.name())
+                    .addKeyValue(
+                            "reason", MirrorConfig.invalid(config.problems()).getMessage())
+                    .log("The stored configuration is invalid; the mirror does not connect until it is altered");
+        }
+        return config;
+    }
+
+    private ClusterClient client(String mirror, MirrorConfig config) {
+        if (!config.problems().isEmpty()) {
+            return new DisabledClient(
+                    "invalid stored " + MirrorConfig.invalid(config.problems()).getMessage()
+                            + "; correct it with kagami configs --alter --entity-type cluster-mirrors --entity-name "
+                            + mirror + ", or delete the mirror");
+        }
+        return clients.apply(new ClientOptions(
+                config.bootstrapServers(),
+                "kagami-mirror-" + mirror,
+                Duration.ofMillis(config.requestTimeoutMs()),
+                Duration.ofMillis(config.setupTimeoutMs()),
+                config.receiveBufferBytes(),
+                frameBytesMax,
+                Duration.ofMillis(config.idleMs()),
+                options.sourceHosts(),
+                credentials.security(mirror, config.security()),
+                Duration.ofMillis(config.fetchTimeoutMs())));
+    }
+
+    private void begin(MirrorSpec spec) {
+        MirrorConfig config = parse(spec);
+
+        MirrorLoop loop = new MirrorLoop(spec.name(), clock);
+        MirrorContext context = new MirrorContext(
+                spec.name(),
+                config,
+                options,
+                loop,
+                local,
+                cluster,
+                journal,
+                ledger,
+                groups,
+                synced,
+                new MirrorMeters(registry, spec.name(), loop));
+        Mirror mirror = new Mirror(
+                context, budget, client(spec.name(), config), spec.sourceClusterId(), UnaryOperator.identity());
+        mirrors.put(spec.name(), new Entry(spec, new OpenRequests(), loop, mirror, new AtomicBoolean()));
+        loop.post(mirror::begin);
+    }
+
+    /** Does not wait: what is still on its way is fenced by the log end it expects. */
+    private CompletableFuture<Void> end(Entry entry) {
+        mirrors.remove(entry.spec().name(), entry);
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        entry.loop().post(() -> {
+            entry.requests().close();
+            entry.mirror().close();
+            entry.loop().shutdown();
+            done.complete(null);
+        });
+        return done;
+    }
+
+    private interface Command {
+        void run(MirrorCommands commands, CompletableFuture<List<TopicResult>> answer);
+    }
+
+    private CompletionStage<List<TopicResult>> command(String name, Command command) {
+        return onLoop(name, (entry, answer) -> command.run(entry.mirror().commands(), answer));
+    }
+
+    private <T> CompletionStage<T> onLoop(String name, BiConsumer<Entry, CompletableFuture<T>> work) {
+        CompletableFuture<T> answer = new CompletableFuture<>();
+        Entry entry = mirrors.get(name);
+        if (entry == null) {
+            answer.completeExceptionally(
+                    new Refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror \"" + name + "\"."));
+            return answer;
+        }
+        if (!journal.loaded().toCompletableFuture().isDone()) {
+            answer.completeExceptionally(new Refused(
+                    Errors.COORDINATOR_LOAD_IN_PROGRESS.code(),
+                    "The states of the mirrors are still being read: try again."));
+            return answer;
+        }
+        entry.requests().add(answer);
+        entry.loop().post(() -> {
+            try {
+                work.accept(entry, answer);
+            } catch (Refused e) {
+                answer.completeExceptionally(e);
+            } catch (RuntimeException e) {
+                answer.completeExceptionally(
+                        new Refused(Errors.UNKNOWN_SERVER_ERROR.code(), "the mirror engine failed: " + e));
+                throw e; // the loop logs it
+            }
+        });
+        return answer;
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> start(
+            String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
+        return command(mirror, (commands, answer) -> commands.start(topics, exclude, permits, answer));
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> pause(String mirror, List<String> topics, List<String> exclude) {
+        return command(mirror, (commands, answer) -> commands.pause(topics, exclude, answer));
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> resume(String mirror, List<String> topics, List<String> exclude) {
+        return command(mirror, (commands, answer) -> commands.resume(topics, exclude, answer));
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> stop(
+            String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
+        return command(mirror, (commands, answer) -> commands.stop(topics, exclude, permits, answer));
+    }
+
+    @Override
+    public CompletionStage<MirrorResponse> stop(String mirror, StopRequest request) {
+        List<String> warnings = new ArrayList<>();
+        return command(mirror, (commands, answer) -> commands.stop(request, warnings, answer))
+                .thenApply(results -> new MirrorResponse((short) 0, null, results, warnings));
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> recover(
+            String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
+        return command(mirror, (commands, answer) -> commands.recover(topics, exclude, permits, answer));
+    }
+
+    @Override
+    public CompletionStage<MirrorDescription> describe(String mirror, boolean withPartitions) {
+        return onLoop(
+                mirror, (entry, answer) -> entry.mirror().coordinator().describe(withPartitions, answer::complete));
+    }
+
+    @Override
+    public CompletionStage<SourceCheck> checkSource(String mirror) {
+        return onLoop(mirror, (entry, response) -> entry.mirror().coordinator().checkSource(response::complete));
+    }
+
+    @Override
+    public CompletionStage<KnownCommon.Memory> memory(String clusterId, Uuid topicId, int partition) {
+        return journal.loaded().thenApply(done -> journal.memory(clusterId, topicId, partition));
+    }
+
+    @Override
+    public void close() {
+        List<Entry> ending;
+        synchronized (this) {
+            closed = true;
+            ending = List.copyOf(mirrors.values());
+        }
+        for (Entry entry : ending) {
+            end(entry)
+                    .completeOnTimeout(null, CLOSE_WAIT_MS, TimeUnit.MILLISECONDS)
+                    .join();
+            entry.loop().close();
+        }
+        group.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(5, TimeUnit.SECONDS);
+    }
+}

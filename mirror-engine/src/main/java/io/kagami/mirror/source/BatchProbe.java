@@ -1,0 +1,111 @@
+package io.kagami.mirror.source;
+
+import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.BatchWalker;
+import io.kagami.log.core.BatchWalker.Walk;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.SameRecords;
+import io.kagami.mirror.core.TailSearch.Verdict;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.records.RecordSlices;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Compares single batches of a local log with what the source's leader has at their offsets, a few at a time. Loop only. */
+public final class BatchProbe {
+    private static final int AT_ONCE = 64;
+    /** A hole counts only when it is shown again: a base offset that was damaged on the way looks the same, and no checksum covers it. */
+    private static final int LOOKS = 2;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final Deque<Runnable> waiting = new ArrayDeque<>();
+    private int running;
+
+    /** How it ended. */
+    public sealed interface Outcome {
+        /** The batch [base, next) was compared. */
+        record Compared(long base, long next, Verdict verdict) implements Outcome {}
+
+        /**
+         * The source does not serve the batch [base, next).
+         *
+         * @param outOfRange it lies outside the source's log, not merely above the high watermark
+         */
+        record Beyond(long base, long next, boolean outOfRange) implements Outcome {}
+
+        /** No batch lies below the offset. */
+        record None() implements Outcome {}
+
+        /** Ask again when the leader is known. */
+        record NoAnswer(String text) implements Outcome {}
+    }
+
+    public BatchProbe(MirrorContext mirror, SourceCluster source) {
+        this.mirror = mirror;
+        this.source = source;
+    }
+
+    /** The last batch that lies wholly below the offset; {@code then} runs once, in a later turn. */
+    public void compare(MirrorPartition id, long below, Consumer<Outcome> then) {
+        waiting.add(() -> read(id, below, outcome -> {
+            running--;
+            then.accept(outcome);
+            begin();
+        }));
+        begin();
+    }
+
+    private void begin() {
+        while (running < AT_ONCE && !waiting.isEmpty()) {
+            running++;
+            waiting.poll().run();
+        }
+    }
+
+    private void read(MirrorPartition id, long below, Consumer<Outcome> then) {
+        mirror.onLoop(
+                mirror.local().lastBatch(id, below),
+                found -> found.ifPresentOrElse(ours -> ask(id, ours, 1, then), () -> then.accept(new Outcome.None())),
+                failure -> then.accept(new Outcome.NoAnswer("the local log cannot be read: " + Texts.reason(failure))));
+    }
+
+    private void ask(MirrorPartition id, ByteBuffer ours, int look, Consumer<Outcome> then) {
+        long base = BatchHeader.baseOffset(ours, ours.position());
+        long next = BatchHeader.lastOffset(ours, ours.position()) + 1;
+        Consumer<String> failed = reason -> then.accept(new Outcome.NoAnswer(reason));
+        Consumer<PartitionData> beyond = data -> then.accept(new Outcome.Beyond(base, next, isOutOfRange(data)));
+        Consumer<PartitionData> compare = data -> {
+            ByteBuffer batches = RecordSlices.of(data);
+            Walk walk = BatchWalker.walk(batches, true);
+            if (isOutOfRange(data)) {
+                beyond.accept(data);
+            } else if (!batches.hasRemaining() && data.highWatermark() >= next) {
+                then.accept(new Outcome.Compared(base, next, Verdict.UNKNOWN));
+            } else if (!batches.hasRemaining()) {
+                // A log that ends at this offset looks like a lagging high watermark. The next offset tells them apart.
+                source.probes().read(id, next, ours.remaining(), beyond, failed);
+            } else if (walk.batches() == 0) {
+                failed.accept(
+                        "bad data from the source: " + (walk.fault() == null ? "an incomplete batch" : walk.fault()));
+            } else {
+                Verdict verdict = SameRecords.judge(ours, batches.slice(batches.position(), walk.validBytes()));
+                if (verdict == Verdict.UNKNOWN && look < LOOKS) {
+                    ask(id, ours, look + 1, then);
+                } else {
+                    then.accept(new Outcome.Compared(base, next, verdict));
+                }
+            }
+        };
+        source.probes().read(id, next - 1, ours.remaining(), compare, failed);
+    }
+
+    private static boolean isOutOfRange(PartitionData data) {
+        return data.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code();
+    }
+}

@@ -1,0 +1,106 @@
+package io.kagami.mirror.source;
+
+import io.kagami.mirror.Texts;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Reads high watermarks from the source's leaders with ListOffsets, which a byte quota does not empty. Used on the mirror's loop only. */
+public final class EndOffsets {
+    private static final long LATEST = -1;
+    private static final int PARTITIONS_PER_REQUEST = 2_000;
+
+    /** @param error why the offset is -1, otherwise null */
+    public record End(long offset, String error) {
+        public static End unknown(String error) {
+            return new End(-1, error);
+        }
+    }
+
+    private final SourceCluster source;
+    private final Consumer<Map<SourceKey, End>> done;
+    private final Map<SourceKey, End> ends = new LinkedHashMap<>();
+    private int pending = 1;
+
+    private EndOffsets(SourceCluster source, Consumer<Map<SourceKey, End>> done) {
+        this.source = source;
+        this.done = done;
+    }
+
+    /** Calls {@code done} once, with an entry for each partition. The leaders are those of the last metadata. */
+    public static void read(SourceCluster source, Collection<SourceKey> keys, Consumer<Map<SourceKey, End>> done) {
+        new EndOffsets(source, done).start(keys);
+    }
+
+    private void start(Collection<SourceKey> keys) {
+        Map<Integer, List<SourceKey>> byLeader = new TreeMap<>();
+        for (SourceKey key : keys) {
+            int leader = source.leader(key.topic(), key.partition()).node();
+            if (!source.same(key)) {
+                ends.put(key, End.unknown("the topic was recreated on the source"));
+            } else if (leader < 0) {
+                ends.put(key, End.unknown("it has no leader on the source"));
+            } else {
+                ends.put(key, End.unknown("the source omitted it from ListOffsets"));
+                byLeader.computeIfAbsent(leader, node -> new ArrayList<>()).add(key);
+            }
+        }
+        byLeader.forEach((leader, led) -> {
+            for (int from = 0; from < led.size(); from += PARTITIONS_PER_REQUEST) {
+                request(leader, led.subList(from, Math.min(led.size(), from + PARTITIONS_PER_REQUEST)));
+            }
+        });
+        finishOne();
+    }
+
+    private void request(int leader, List<SourceKey> keys) {
+        Map<String, ListOffsetsTopic> topics = new LinkedHashMap<>();
+        Map<TopicPartition, SourceKey> requested = new HashMap<>();
+        for (SourceKey key : keys) {
+            requested.put(new TopicPartition(key.topic(), key.partition()), key);
+            topics.computeIfAbsent(key.topic(), name -> new ListOffsetsTopic().setName(name))
+                    .partitions()
+                    .add(new ListOffsetsPartition()
+                            .setPartitionIndex(key.partition())
+                            .setCurrentLeaderEpoch(source.fencingEpoch(key.topic(), key.partition()))
+                            .setTimestamp(LATEST));
+        }
+        pending++;
+        source.send(
+                leader,
+                new ListOffsetsRequestData().setReplicaId(-1).setTopics(new ArrayList<>(topics.values())),
+                reply -> {
+                    try (reply) {
+                        ((ListOffsetsResponseData) reply.body()).topics().forEach(topic -> topic.partitions()
+                                .forEach(row -> ends.replace(
+                                        requested.get(new TopicPartition(topic.name(), row.partitionIndex())),
+                                        row.errorCode() == 0 && row.offset() >= 0
+                                                ? new End(row.offset(), null)
+                                                : End.unknown("ListOffsets returned no offset ("
+                                                        + Errors.forCode(row.errorCode()) + ")"))));
+                    }
+                    finishOne();
+                },
+                failure -> {
+                    keys.forEach(key -> ends.put(key, End.unknown(Texts.reason(failure))));
+                    finishOne();
+                });
+    }
+
+    private void finishOne() {
+        if (--pending == 0) {
+            done.accept(ends);
+        }
+    }
+}

@@ -1,0 +1,238 @@
+package io.kagami.mirror.source;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.records.RecordSlices;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Reads single batches from source leaders, and repeats reads that a quota or tiered storage leaves empty. Its callers bound the number of queued reads. Used
+ * on the mirror's loop only.
+ */
+public final class ProbeQueue {
+    /** A broker mutes the shared connection in proportion to the bytes over the quota, which delays all other requests. */
+    private static final int IN_FLIGHT_BYTES_MAX = 4 << 20;
+    /** How long a broker may throttle every read before reads fail. Kafka's default quota window is 11 s. */
+    private static final long THROTTLED_MS_MAX = 30_000;
+    /** The fetch wait of each attempt. The first is 0 because a read at the high watermark would block the connection for that long. */
+    private static final List<Integer> WAITS_MS = List.of(0, 2_000, 10_000);
+
+    /** The ListOffsets timestamp of the first offset that is not in tiered storage only (KIP-405). */
+    private static final long EARLIEST_LOCAL = -4;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    /** By broker id; only brokers with unfinished reads. */
+    private final Map<Integer, Lane> lanes = new HashMap<>();
+
+    private record Read(
+            SourceKey key,
+            long offset,
+            int leaderEpoch,
+            int bytes,
+            int attempt,
+            Consumer<PartitionData> ok,
+            Consumer<String> failed) {
+        boolean isLastAttempt() {
+            return attempt + 1 == WAITS_MS.size();
+        }
+
+        void failEmpty() {
+            failed.accept("the source returns no records at offset " + offset
+                    + ", below its high watermark; if it uses tiered storage, check its remote store");
+        }
+
+        Read withLongerWait() {
+            return new Read(key, offset, leaderEpoch, bytes, attempt + 1, ok, failed);
+        }
+    }
+
+    ProbeQueue(MirrorContext mirror, SourceCluster source) {
+        this.mirror = mirror;
+        this.source = source;
+    }
+
+    /**
+     * Reads the batch at an offset. Exactly one of the consumers runs.
+     *
+     * @param bytes the expected size of the batch
+     * @param ok receives records, OFFSET_OUT_OF_RANGE, or no records if there are none between the offset and the high watermark; valid only during the call
+     */
+    void read(MirrorPartition id, long offset, int bytes, Consumer<PartitionData> ok, Consumer<String> failed) {
+        SourceCluster.Leader leader = source.leader(id.topic(), id.partition());
+        if (leader.node() < 0) {
+            failed.accept("it has no leader");
+            return;
+        }
+        SourceKey key = new SourceKey(id.topic(), source.topicId(id.topic()), id.partition());
+        Lane lane = lanes.computeIfAbsent(leader.node(), Lane::new);
+        lane.waiting.add(new Read(key, offset, source.fencingEpoch(leader.epoch()), bytes, 0, ok, failed));
+        lane.pump();
+    }
+
+    /** Whether the fetchers of this broker must pause. They share its quota with throttled reads, and would use it up before each retry. */
+    public boolean needsQuota(int node) {
+        return lanes.containsKey(node) && lanes.get(node).throttled;
+    }
+
+    /** The reads from one broker. */
+    private final class Lane {
+        private final int node;
+        private final Deque<Read> waiting = new ArrayDeque<>();
+        private long inFlightBytes;
+        private int pauses;
+        private boolean throttled;
+        /** After an empty response, reads go one at a time, so that their delays do not add up to a request timeout. */
+        private boolean serial;
+
+        private long servedAtMs = mirror.executor().elapsedMs();
+
+        Lane(int node) {
+            this.node = node;
+        }
+
+        void pump() {
+            while (pauses == 0 && !waiting.isEmpty() && hasRoomFor(waiting.element())) {
+                send(waiting.remove());
+            }
+            if (inFlightBytes == 0 && waiting.isEmpty()) {
+                lanes.remove(node, this);
+            }
+        }
+
+        private boolean hasRoomFor(Read read) {
+            return inFlightBytes == 0 || (!serial && inFlightBytes + read.bytes() <= IN_FLIGHT_BYTES_MAX);
+        }
+
+        private void send(Read read) {
+            inFlightBytes += read.bytes();
+            int timeoutMs =
+                    Math.min(mirror.config().requestTimeoutMs(), mirror.config().fetchTimeoutMs());
+            int waitMs = Math.min(WAITS_MS.get(read.attempt()), timeoutMs / 2);
+            boolean byName = read.key().topicId().equals(Uuid.ZERO_UUID);
+            source.send(
+                    node,
+                    FetchRequests.oneBatch(read.key(), read.offset(), read.leaderEpoch(), waitMs),
+                    Math.min(source.fetchVersionMax(), byName ? FetchRequests.BY_ID - 1 : Short.MAX_VALUE),
+                    reply -> {
+                        inFlightBytes -= read.bytes();
+                        try (reply) {
+                            onResponse(read, (FetchResponseData) reply.body());
+                        } finally {
+                            pump();
+                        }
+                    },
+                    failure -> {
+                        inFlightBytes -= read.bytes();
+                        read.failed().accept(Texts.reason(failure));
+                        pump();
+                    });
+        }
+
+        private void onResponse(Read read, FetchResponseData response) {
+            Optional<PartitionData> data = response.responses().stream()
+                    .flatMap(topic -> topic.partitions().stream())
+                    .findFirst();
+            if (response.errorCode() != 0) {
+                read.failed()
+                        .accept("Fetch: " + Errors.forCode(response.errorCode()).name());
+            } else if (data.isPresent()) {
+                servedAtMs = mirror.executor().elapsedMs();
+                onPartition(read, data.get());
+            } else if (response.throttleTimeMs() > 0) {
+                onThrottled(read, response.throttleTimeMs());
+            } else {
+                onEmpty(read);
+            }
+        }
+
+        private void onPartition(Read read, PartitionData data) {
+            Errors error = Errors.forCode(data.errorCode());
+            if (error != Errors.NONE && error != Errors.OFFSET_OUT_OF_RANGE) {
+                read.failed().accept("Fetch: " + error.name());
+            } else if (error != Errors.NONE || RecordSlices.of(data).hasRemaining()) {
+                read.ok().accept(data);
+            } else if (data.preferredReadReplica() >= 0) {
+                source.onRedirect();
+                onEmpty(read);
+            } else if (read.offset() < data.highWatermark() && read.isLastAttempt()) {
+                checkForHole(read);
+            } else if (data.highWatermark() < 0 || read.offset() < data.highWatermark()) {
+                onEmpty(read);
+            } else {
+                read.ok().accept(data);
+            }
+        }
+
+        private void onEmpty(Read read) {
+            if (!read.isLastAttempt()) {
+                serial = true;
+                waiting.add(read.withLongerWait());
+            } else {
+                read.failEmpty();
+            }
+        }
+
+        /** Compaction and a truncation can leave a log without batches below its end. An empty response proves that only for offsets on the leader's own disk. */
+        private void checkForHole(Read read) {
+            ListOffsetsPartition partition = new ListOffsetsPartition()
+                    .setPartitionIndex(read.key().partition())
+                    .setCurrentLeaderEpoch(read.leaderEpoch())
+                    .setTimestamp(EARLIEST_LOCAL);
+            source.send(
+                    node,
+                    new ListOffsetsRequestData()
+                            .setReplicaId(-1)
+                            .setTopics(List.of(new ListOffsetsTopic()
+                                    .setName(read.key().topic())
+                                    .setPartitions(List.of(partition)))),
+                    reply -> {
+                        boolean local;
+                        try (reply) {
+                            local = ((ListOffsetsResponseData) reply.body())
+                                    .topics().stream()
+                                            .flatMap(topic -> topic.partitions().stream())
+                                            .anyMatch(row -> row.errorCode() == 0 && row.offset() <= read.offset());
+                        }
+                        if (local) {
+                            read.ok().accept(new PartitionData().setHighWatermark(read.offset() + 1));
+                        } else {
+                            read.failEmpty();
+                        }
+                    },
+                    failure -> read.failed().accept(Texts.reason(failure)));
+        }
+
+        private void onThrottled(Read read, int throttleMs) {
+            throttled = true;
+            serial = true;
+            pauses++;
+            mirror.executor().after(Math.min(throttleMs, THROTTLED_MS_MAX), () -> {
+                pauses--;
+                pump();
+            });
+            if (mirror.executor().elapsedMs() - servedAtMs < THROTTLED_MS_MAX) {
+                waiting.add(read);
+            } else {
+                read.failed()
+                        .accept("a quota of the source has not let a batch of " + read.bytes() + " bytes pass for "
+                                + THROTTLED_MS_MAX / 1000 + " s; raise the mirror's consumer_byte_rate on the source");
+            }
+        }
+    }
+}

@@ -1,0 +1,495 @@
+package io.kagami.mirror.source;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.client.AnswerLost;
+import io.kagami.protocol.client.ClusterClient;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.client.ConnectionClosed;
+import io.kagami.protocol.client.Node;
+import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.UnusableListing;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The far side of one mirror: its pinned cluster id, who leads what, and whether it answers. Used on the mirror's loop only. */
+public final class SourceCluster {
+    private static final Logger LOG = LoggerFactory.getLogger(SourceCluster.class);
+    private static final long FALLEN_MS = 30_000;
+    /** The last Fetch version in which a leader cannot redirect a consumer to a follower (KIP-392). */
+    private static final int LEADER_ONLY_FETCH = 10;
+
+    private final MirrorContext mirror;
+    private ClusterClient client;
+    private final Consumer<String> onForeign;
+    private final Map<String, Topic> topics = new HashMap<>();
+
+    private final SourceFaults faults = new SourceFaults();
+
+    private final ProbeQueue probes;
+    private final OffsetLookup offsets;
+    private final SourceMirrors mirrors;
+
+    private boolean reliableEpochs = true;
+    private boolean redirects;
+    private String pinned;
+    private String foreign;
+    private long unreachableSinceMs = -1;
+    private String unreachableWhy;
+    /** Who answers at the address is the cluster that this mirror runs in. */
+    private boolean itself;
+
+    private long answeredAtMs = -1;
+
+    /** Who leads a partition; node -1 when nobody is known to, epoch -1 when unknown. */
+    public record Leader(int node, int epoch) {
+        static final Leader NONE = new Leader(-1, -1);
+    }
+
+    private record Topic(Uuid id, Map<Integer, Leader> leaders) {}
+
+    /** A lower epoch than the known one, and since when nobody has told the known one. */
+    private record Fallen(Leader told, long sinceMs) {}
+
+    private final Map<String, Map<Integer, Fallen>> fallen = new HashMap<>();
+
+    /** @param onForeign runs once, with the id, when the source turns out to be another cluster than the pinned one */
+    public SourceCluster(MirrorContext mirror, ClusterClient client, String pinned, Consumer<String> onForeign) {
+        this.mirror = mirror;
+        this.client = client;
+        this.pinned = pinned != null ? pinned : mirror.config().expectedClusterId();
+        this.probes = new ProbeQueue(mirror, this);
+        this.offsets = new OffsetLookup(mirror, this);
+        this.mirrors = new SourceMirrors(mirror, this);
+        this.onForeign = onForeign;
+    }
+
+    /**
+     * Reaches the source by another client from now on. What the old one was asked for fails and is asked again, as when connections break.
+     *
+     * @param expected cluster id to pin when nothing is pinned by contact yet, or null
+     */
+    public void reconnect(ClusterClient fresh, String expected) {
+        ClusterClient old = client;
+        client = fresh;
+        faults.forgetBrokers();
+        foreign = null;
+        if (expected != null) {
+            pinned = expected;
+        }
+        old.close();
+    }
+
+    /** Topics by name, null for all. Exactly one of the consumers runs, on the loop; {@code ok} not before the cluster id is pinned and is the right one. */
+    public void metadata(Collection<String> names, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
+        ClusterClient used = client;
+        mirror.onLoop(used.metadata(names), answer -> accept(answer, ok, failed), failure -> {
+            if (used != client) {
+                metadata(names, ok, failed);
+                return;
+            }
+            if (!(failure instanceof UnusableListing)) {
+                unreachable(failure);
+            }
+            failed.accept(failure);
+        });
+    }
+
+    /**
+     * Lists all topics, then requests the expected ones that are absent by name. A listing omits topics that the principal may not describe, and only a
+     * request by name tells those from deleted ones.
+     */
+    public void allTopics(Collection<String> expected, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
+        metadata(
+                null,
+                listed -> {
+                    List<String> absent = expected.stream()
+                            .filter(name -> !listed.topics().containsKey(name))
+                            .distinct()
+                            .toList();
+                    if (absent.isEmpty()) {
+                        ok.accept(listed);
+                        return;
+                    }
+                    metadata(
+                            absent,
+                            named -> {
+                                Map<String, ClusterMetadata.Topic> all = new TreeMap<>(named.topics());
+                                all.putAll(listed.topics());
+                                ok.accept(new ClusterMetadata(
+                                        listed.clusterId(),
+                                        listed.controllerId(),
+                                        listed.nodes(),
+                                        all,
+                                        listed.reliableEpochs()));
+                            },
+                            failed);
+                },
+                failed);
+    }
+
+    /** Requests the topics that the words of a command can mean. All topics are listed only if a word is a pattern. */
+    public void topicsFor(List<String> words, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
+        List<String> names = words.stream()
+                .filter(word -> TopicSelector.plainName(word) && !word.equals(TopicSelector.ALL))
+                .toList();
+        if (names.size() == words.size()) {
+            metadata(names, ok, failed);
+        } else {
+            allTopics(names, ok, failed);
+        }
+    }
+
+    /** The topics of a response that exist and are not internal. */
+    public static Set<String> userTopics(ClusterMetadata metadata) {
+        return metadata.topics().values().stream()
+                .filter(topic -> topic.errorCode() != Errors.UNKNOWN_TOPIC_OR_PARTITION.code() && !topic.internal())
+                .map(ClusterMetadata.Topic::name)
+                .collect(Collectors.toSet());
+    }
+
+    public SourceFaults faults() {
+        return faults;
+    }
+
+    /** Records whether a connection to the broker could be made. */
+    private <T> void onBroker(int node, CompletionStage<T> stage, Consumer<T> ok, Consumer<Throwable> failed) {
+        ClusterClient used = client;
+        mirror.onLoop(
+                stage,
+                value -> {
+                    faults.connected(node);
+                    ok.accept(value);
+                },
+                failure -> {
+                    if (used == client && failure instanceof ConnectionClosed && !(failure instanceof AnswerLost)) {
+                        faults.connectFailed(
+                                node, Texts.reason(failure), mirror.executor().elapsedMs());
+                    }
+                    failed.accept(failure);
+                });
+    }
+
+    private void accept(ClusterMetadata answer, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
+        String id = answer.clusterId();
+        if (id != null && id.equals(mirror.cluster().clusterId())) {
+            if (!itself) {
+                LOG.atError().addKeyValue("mirror", mirror.name()).log(itselfText());
+            }
+            itself = true;
+            failed.accept(new Refused(Errors.INVALID_REQUEST.code(), itselfText()));
+            return;
+        }
+        reachable();
+        if (id != null && pinned == null) {
+            // pinned before anything else is believed
+            mirror.onLoop(
+                    mirror.cluster().pinSource(mirror.name(), id),
+                    done -> {
+                        pinned = id;
+                        LOG.atInfo()
+                                .addKeyValue("mirror", mirror.name())
+                                .addKeyValue("sourceClusterId", id)
+                                .log("Pinned the source cluster");
+                        accept(answer, ok, failed);
+                    },
+                    failed);
+            return;
+        }
+        if (!trusted(id)) {
+            failed.accept(new IllegalStateException(foreignText()));
+            return;
+        }
+        reliableEpochs = answer.reliableEpochs();
+        answer.topics().values().forEach(this::learn);
+        ok.accept(answer);
+    }
+
+    private void learn(ClusterMetadata.Topic topic) {
+        faults.onResponse(AclOperation.DESCRIBE, topic.name(), topic.errorCode());
+        if (topic.errorCode() != 0) {
+            return;
+        }
+        Topic before = topics.get(topic.name());
+        boolean same = before != null && before.id().equals(topic.topicId());
+        Map<Integer, Leader> leaders = new HashMap<>();
+        for (PartitionInfo info : topic.partitions()) {
+            Leader known = same ? before.leaders().get(info.partition()) : null;
+            Leader told = new Leader(info.leader(), info.leaderEpoch());
+            // a broker whose metadata lags tells lower epochs: ignored
+            boolean lags = known != null && told.epoch() >= 0 && told.epoch() < known.epoch();
+            leaders.put(info.partition(), lags ? known : told);
+            Map<Integer, Fallen> lower = fallen.computeIfAbsent(topic.name(), name -> new HashMap<>());
+            if (lags) {
+                lower.merge(
+                        info.partition(),
+                        new Fallen(told, mirror.executor().elapsedMs()),
+                        (first, now) -> new Fallen(now.told(), first.sinceMs()));
+            } else {
+                lower.remove(info.partition());
+            }
+        }
+        topics.put(topic.name(), new Topic(topic.topicId(), leaders));
+    }
+
+    /** Checks the cluster id that a connection told; null (not told) passes. */
+    public boolean trusted(String clusterId) {
+        if (foreign != null) {
+            return false;
+        }
+        if (clusterId == null || pinned == null || clusterId.equals(pinned)) {
+            return true;
+        }
+        foreign = clusterId;
+        LOG.atError()
+                .addKeyValue("mirror", mirror.name())
+                .addKeyValue("pinned", pinned)
+                .addKeyValue("found", clusterId)
+                .log("The source is another cluster; nothing is appended any more");
+        onForeign.accept(clusterId);
+        return false;
+    }
+
+    /** Another cluster was found at the address: whether it is still there. */
+    public void lookAgain(Runnable gone, Consumer<Throwable> failed) {
+        foreign = null;
+        metadata(List.of(), answer -> gone.run(), failed);
+    }
+
+    public boolean isForeign() {
+        return foreign != null;
+    }
+
+    public String foreignText() {
+        return "the source cluster id is " + foreign + ", but this mirror is pinned to " + pinned;
+    }
+
+    public String pinned() {
+        return pinned;
+    }
+
+    public Leader leader(String topic, int partition) {
+        Topic known = topics.get(topic);
+        return known == null ? Leader.NONE : known.leaders().getOrDefault(partition, Leader.NONE);
+    }
+
+    /** The leader epoch to send in requests and to bound batches by: the known one, or -1 if this source's metadata can be stale. */
+    public int fencingEpoch(int knownEpoch) {
+        return reliableEpochs ? knownEpoch : -1;
+    }
+
+    public int fencingEpoch(String topic, int partition) {
+        return fencingEpoch(leader(topic, partition).epoch());
+    }
+
+    /** A leader named a preferred read replica instead of returning records. Only a leader knows the current end offset, so it is not followed. */
+    public void onRedirect() {
+        redirects = true;
+    }
+
+    public boolean redirects() {
+        return redirects;
+    }
+
+    public int fetchVersionMax() {
+        return redirects ? LEADER_ONLY_FETCH : Short.MAX_VALUE;
+    }
+
+    public OffsetLookup offsets() {
+        return offsets;
+    }
+
+    public SourceMirrors mirrors() {
+        return mirrors;
+    }
+
+    public ProbeQueue probes() {
+        return probes;
+    }
+
+    /** Frees a slot in the broker's fetch session cache. If that fails, the broker evicts the session when it needs the slot. */
+    public void closeFetchSession(int node, int sessionId) {
+        // Not continued on the loop, which may have ended by then.
+        client.send(node, FetchRequests.closing(sessionId)).thenAccept(Reply::close);
+    }
+
+    /** The partition count in the last metadata; 0 if the topic is unknown. */
+    public int partitions(String topic) {
+        return knows(topic) ? topics.get(topic).leaders().size() : 0;
+    }
+
+    /** Time since the last response of any broker, or {@link Long#MAX_VALUE} before the first. */
+    public long silentMs() {
+        return answeredAtMs < 0 ? Long.MAX_VALUE : mirror.executor().elapsedMs() - answeredAtMs;
+    }
+
+    public boolean knows(String topic) {
+        return topics.containsKey(topic);
+    }
+
+    /** Whether the topic of that name is still the one it was, as far as its id tells. */
+    public boolean same(SourceKey partition) {
+        Uuid now = topicId(partition.topic());
+        return now.equals(Uuid.ZERO_UUID)
+                || partition.topicId().equals(Uuid.ZERO_UUID)
+                || now.equals(partition.topicId());
+    }
+
+    public Uuid topicId(String topic) {
+        Topic known = topics.get(topic);
+        return known == null ? Uuid.ZERO_UUID : known.id();
+    }
+
+    /** Brokers that lead what another one was asked for, so that they are found at once. */
+    public void learn(Collection<NodeEndpoint> endpoints) {
+        if (!endpoints.isEmpty()) {
+            client.learn(endpoints.stream()
+                    .map(each -> new Node(each.nodeId(), each.host(), each.port()))
+                    .toList());
+        }
+    }
+
+    /**
+     * Empty, or a sentence when every answer has told a lower leader epoch for so long that it is no lagging broker; it is believed from then on.
+     * Ask only of a partition that its leader does not serve.
+     */
+    public Optional<String> fallen(String topic, int partition) {
+        Fallen lower = fallen.getOrDefault(topic, Map.of()).get(partition);
+        if (lower == null || mirror.executor().elapsedMs() - lower.sinceMs() < FALLEN_MS) {
+            return Optional.empty();
+        }
+        int before = leader(topic, partition).epoch();
+        topics.get(topic).leaders().put(partition, lower.told());
+        fallen.get(topic).remove(partition);
+        return Optional.of("the source's leader epoch fell from " + before + " to "
+                + lower.told().epoch() + ", as when it is restored from a backup; nothing more is appended. Recover"
+                + " compares the logs by the epochs that there are now");
+    }
+
+    /** A broker said who leads now; false when that is no news. */
+    public boolean hint(String topic, int partition, int node, int epoch) {
+        Topic known = topics.get(topic);
+        Leader now = leader(topic, partition);
+        if (known == null || node < 0 || epoch <= now.epoch()) {
+            return false;
+        }
+        if (!client.knows(node)) {
+            return false; // metadata must be asked for its address
+        }
+        known.leaders().put(partition, new Leader(node, epoch));
+        return true;
+    }
+
+    void send(int node, ApiMessage request, Consumer<Reply> ok, Consumer<Throwable> failed) {
+        send(node, request, Short.MAX_VALUE, ok, failed);
+    }
+
+    void send(int node, ApiMessage request, int versionMax, Consumer<Reply> ok, Consumer<Throwable> failed) {
+        onBroker(node, client.send(node, request, versionMax), ok, failed);
+    }
+
+    void sendToAny(ApiMessage request, Consumer<Reply> ok, Consumer<Throwable> failed) {
+        mirror.onLoop(client.sendToAny(request), ok, failed);
+    }
+
+    public void connect(int node, Consumer<Connection> ok, Consumer<Throwable> failed) {
+        onBroker(node, client.connect(node), ok, failed);
+    }
+
+    /** Brokers that the last metadata named. */
+    Collection<Node> nodes() {
+        ClusterMetadata last = client.lastMetadata();
+        return last == null || isForeign()
+                ? List.of()
+                : List.copyOf(last.nodes().values());
+    }
+
+    void coordinator(String group, Consumer<Node> ok, Consumer<Throwable> failed) {
+        mirror.onLoop(client.coordinator((byte) 0, group), ok, failed);
+    }
+
+    public void reachable() {
+        itself = false;
+        answeredAtMs = mirror.executor().elapsedMs();
+        if (unreachableSinceMs >= 0) {
+            LOG.atInfo().addKeyValue("mirror", mirror.name()).log("The source answers again");
+            faults.forgetBrokers();
+        }
+        unreachableSinceMs = -1;
+        unreachableWhy = null;
+    }
+
+    void unreachable(Throwable why) {
+        itself = false;
+        if (unreachableSinceMs < 0) {
+            unreachableSinceMs = mirror.executor().nowMs();
+            LOG.atWarn()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("reason", Texts.reason(why))
+                    .log("The source is unreachable; mirroring goes on when it is back");
+        }
+        unreachableWhy = Texts.reason(why);
+    }
+
+    private String itselfText() {
+        return "the source is this very cluster (id " + mirror.cluster().clusterId() + "), and a cluster cannot mirror"
+                + " itself: delete the mirror and create it with the address of the source";
+    }
+
+    public boolean isReachable() {
+        return unreachableSinceMs < 0 && !itself;
+    }
+
+    /** A sentence for the operator. */
+    public String status() {
+        if (foreign != null) {
+            return foreignText();
+        }
+        if (itself) {
+            return itselfText();
+        }
+        if (unreachableSinceMs >= 0) {
+            return "source unreachable since " + Instant.ofEpochMilli(unreachableSinceMs) + ": " + unreachableWhy;
+        }
+        if (answeredAtMs < 0) {
+            return "connecting";
+        }
+        List<String> notes = new ArrayList<>(List.of("connected"));
+        if (redirects) {
+            notes.add("the source names a preferred read replica, so Fetch version " + LEADER_ONLY_FETCH
+                    + " is used to read from its leaders");
+        }
+        notes.addAll(faults.brokerNotes(
+                nodes().stream().map(Node::id).collect(Collectors.toSet()),
+                mirror.executor().elapsedMs()));
+        faults.aclNotes(mirror::covers)
+                .forEach(note -> notes.add(
+                        note + " at " + String.join(",", mirror.config().bootstrapServers())));
+        return String.join("; ", notes);
+    }
+
+    public void close() {
+        client.close();
+    }
+}

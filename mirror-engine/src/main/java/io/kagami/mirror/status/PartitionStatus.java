@@ -1,0 +1,55 @@
+package io.kagami.mirror.status;
+
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.PartitionState;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.Stall;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.MirrorPartition;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * One partition as its leader saw it at one moment.
+ *
+ * @param state the stored state; null before the first
+ * @param reportedState as {@code state}, but includes a failure that could not be stored yet
+ * @param action changes whenever the lifecycle starts a new action; see {@link FencedOffset}
+ * @param applied the desired state that the partition acts on; null while a transition is being stored
+ * @param log empty while the destination log is offline
+ * @param openTransaction first offset of the oldest open transaction, or -1
+ * @param note what the partition is waiting for, or null
+ * @param details everything that describe shows for the partition, including its error and note
+ */
+public record PartitionStatus(
+        MirrorPartition id,
+        PartitionState state,
+        PartitionState reportedState,
+        long action,
+        Desired applied,
+        boolean writable,
+        Optional<Position> log,
+        long openTransaction,
+        FetchStatus fetch,
+        Optional<Stall> stall,
+        String note,
+        List<String> details) {
+    public PartitionStatus {
+        details = List.copyOf(details);
+    }
+
+    /** Null before the first state. */
+    public Phase phase() {
+        return state == null ? null : state.phase();
+    }
+
+    public Phase reportedPhase() {
+        return reportedState == null ? null : reportedState.phase();
+    }
+
+    /** The partition as consumer groups identify it. */
+    public At at() {
+        return new At(id.topic(), id.partition());
+    }
+}

@@ -1,0 +1,27 @@
+package io.kagami.mirror.status;
+
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** Tells partition leaders whether records that the source has deleted are deleted on the destination too. Called on the mirror's loop. */
+public interface RetentionCheck {
+    enum Verdict {
+        DELETE,
+        /** A retention change waits for the operator. */
+        HELD,
+        /** The destination topic has a retention of its own. */
+        OWN_RETENTION,
+        /** The source's configs could not be read; the caller may check again at once. */
+        UNKNOWN
+    }
+
+    /** Whether the topic is already known to keep what the source deletes. */
+    boolean keeps(String topic);
+
+    /**
+     * Call this after the deletion was observed. {@code then} runs once, possibly within this call.
+     *
+     * @param wanted once false, no request is sent and the verdict is UNKNOWN
+     */
+    void check(String topic, BooleanSupplier wanted, Consumer<Verdict> then);
+}

@@ -1,0 +1,30 @@
+package io.kagami.mirror.status;
+
+import io.kagami.mirror.ports.LocalGroups.At;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The statuses of some topics' partitions, ordered by partition number. */
+public record StatusSnapshot(Map<String, List<PartitionStatus>> byTopic) {
+    public StatusSnapshot {
+        byTopic = Collections.unmodifiableMap(new TreeMap<>(byTopic));
+    }
+
+    public List<PartitionStatus> of(String topic) {
+        return byTopic.getOrDefault(topic, List.of());
+    }
+
+    public Stream<PartitionStatus> all() {
+        return byTopic.values().stream().flatMap(List::stream);
+    }
+
+    /** Builds an index for lookups by partition. */
+    public Map<At, PartitionStatus> byPartition() {
+        return all().collect(Collectors.toMap(PartitionStatus::at, Function.identity()));
+    }
+}

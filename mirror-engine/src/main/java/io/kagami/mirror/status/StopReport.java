@@ -1,0 +1,25 @@
+package io.kagami.mirror.status;
+
+import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.StopFigures;
+import io.kagami.mirror.ports.LocalPartitions.StopMarks;
+import io.kagami.mirror.ports.MirrorPartition;
+
+/**
+ * A stopped partition's input to the receipt.
+ *
+ * @param position where mirroring ended, or null if that is not known
+ * @param marks what the stop wrote, or null if that is not known
+ * @param readError why the log could not be read, or null
+ */
+public record StopReport(MirrorPartition id, LastPosition position, StopMarks marks, String readError, Before before) {
+    /**
+     * What the leader knew when the stop began. It does not survive a restart.
+     *
+     * @param current whether fetch responses were keeping the source's end offset up to date
+     * @param failure the error of a FAILED partition, or null
+     */
+    public record Before(StopFigures figures, boolean current, String failure) {
+        public static final Before UNKNOWN = new Before(StopFigures.UNKNOWN, false, null);
+    }
+}

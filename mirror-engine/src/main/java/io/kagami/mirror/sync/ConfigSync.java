@@ -1,0 +1,361 @@
+package io.kagami.mirror.sync;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorMeters;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.ConfigRules.Action;
+import io.kagami.mirror.core.ConfigRules.Change;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.DestinationConfigs;
+import io.kagami.mirror.core.EffectiveConfigs;
+import io.kagami.mirror.core.RetentionRules;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceConfigs;
+import io.kagami.mirror.source.SourceConfigs.Problem;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.sync.SyncTimer.Done;
+import io.kagami.mirror.sync.SyncTimer.Outcome;
+import io.kagami.protocol.Printable;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Syncs the effective configs of mirror topics key by key, and names what still differs. Changes that may remove records are held until an
+ * operator accepts them. Used on the mirror's loop only.
+ */
+public final class ConfigSync {
+    private static final Logger LOG = LoggerFactory.getLogger(ConfigSync.class);
+    private static final int NOTES_MAX = 50;
+    private static final int PROBLEMS_MAX = 5;
+    private static final String DIFFERS = "differs: ";
+    static final String HELD = "CONFIG_HELD";
+    static final String ACL_REMEDY = "add an ACL that allows the mirror's principal DESCRIBE_CONFIGS on the topic";
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final SourceConfigs configs;
+    private final SyncTimer timer;
+    /** Of the last round. */
+    private List<Problem> problems = List.of();
+    /** Topics whose held changes an operator has accepted; taken by the next round. */
+    private final Set<String> accepted = new HashSet<>();
+    /** Topics whose log start is held; a round stores that as a marker. */
+    private final Set<String> heldStarts = new HashSet<>();
+    /** By topic, the retention and compaction configs that were last compared with the source's. */
+    private final Map<String, Map<String, String>> cleaningValues = new HashMap<>();
+
+    public ConfigSync(MirrorContext mirror, SourceCluster source) {
+        this.mirror = mirror;
+        this.source = source;
+        this.configs = new SourceConfigs(mirror, source);
+        this.timer = new SyncTimer(
+                mirror, MirrorMeters.CONFIGS, () -> mirror.options().refreshIntervalMs(), this::round);
+    }
+
+    SyncTimer timer() {
+        return timer;
+    }
+
+    public SourceConfigs sourceConfigs() {
+        return configs;
+    }
+
+    /** The next round applies what is held for these topics. */
+    void accept(Collection<String> topics) {
+        accepted.addAll(topics);
+    }
+
+    /** What the last round could not do for these topics. */
+    List<String> problems(Collection<String> topics) {
+        return problems.stream()
+                .filter(each -> each.topic() == null || topics.contains(each.topic()))
+                .map(Problem::toString)
+                .toList();
+    }
+
+    /** The configs of the topic that are not known to equal the source's. Also valid after the topic has stopped. */
+    public List<String> differences(String topic) {
+        DestinationConfigs destination = destination(topic);
+        List<String> sentences = new ArrayList<>();
+        boolean active = isActive(topic);
+        if (configs.isDenied(topic)) {
+            sentences.add("the source's topic configs cannot be read (TOPIC_AUTHORIZATION_FAILED)"
+                    + (active ? "; " + ACL_REMEDY : ""));
+        } else if (configs.last(topic).isEmpty()) {
+            sentences.add("the source's topic configs were not read since the broker started");
+        }
+        List<String> placeholders = RetentionRules.placeholderKeys(destination).stream()
+                .map(key -> key + "=" + destination.value(key))
+                .toList();
+        if (!placeholders.isEmpty()) {
+            sentences.add("the destination has the placeholders " + String.join(", ", placeholders)
+                    + (active ? "" : "; set the intended values with kafka-configs"));
+        }
+        String held = active
+                ? "held until kagami mirrors --recover --mirror " + mirror.name() + " --topics " + topic
+                        + " --accept-config"
+                : "held and not applied";
+        configs.last(topic).ifPresent(last -> sentences.addAll(destination.differences(last, acceptsAll(), held)));
+        if (isStartHeld(topic)) {
+            sentences.add(held + ": the deletion of records that the source removed after a retention change");
+        }
+        return sentences.stream().map(Printable::text).toList();
+    }
+
+    /** How many changes of the topic wait for the operator. A held log start counts if no config is held. */
+    int heldCount(String topic) {
+        long held = configs.last(topic).stream()
+                .flatMap(last -> destination(topic).changes(last, acceptsAll()).stream())
+                .filter(change -> change.action() == Action.HELD)
+                .count();
+        return Math.max((int) held, isStartHeld(topic) ? 1 : 0);
+    }
+
+    boolean isStartHeld(String topic) {
+        return !acceptsAll() && (heldStarts.contains(topic) || RetentionRules.isStartHeld(destination(topic)));
+    }
+
+    /** The topic keeps what the source deletes until an operator accepts, even if the source reverts its change. */
+    void holdStart(String topic) {
+        if (!isStartHeld(topic)) {
+            heldStarts.add(topic);
+            timer.now(() -> {});
+        }
+    }
+
+    /** Whether a changed broker default has altered the retention or compaction of a mirror topic since its last sync. */
+    boolean defaultsChanged() {
+        return cleaningValues.keySet().stream().anyMatch(topic -> !pins(topic).isEmpty());
+    }
+
+    private Map<String, String> pins(String topic) {
+        return RetentionRules.pins(destination(topic), cleaningValues.getOrDefault(topic, Map.of()));
+    }
+
+    private boolean acceptsAll() {
+        return mirror.config().syncs().destructiveConfigs();
+    }
+
+    private DestinationConfigs destination(String topic) {
+        return mirror.destinationConfigs(mirror.cluster().configs(topic));
+    }
+
+    private boolean isActive(String topic) {
+        return mirror.cluster()
+                .topic(topic)
+                .filter(local -> mirror.name().equals(local.mirror()) && local.desired() != Desired.STOPPED)
+                .isPresent();
+    }
+
+    /** DescribeConfigs goes by name, so its result may belong to a newer topic, whose cleanup policy must not apply to this copy. */
+    private boolean isRecreated(String topic) {
+        return mirror.cluster()
+                .topic(topic)
+                .filter(local -> !source.same(new SourceKey(topic, local.sourceTopicId(), 0)))
+                .isPresent();
+    }
+
+    private void round(Done done) {
+        Set<String> names = new TreeSet<>();
+        mirror.cluster().topicsOf(mirror.name()).forEach(topic -> names.add(topic.name()));
+        configs.retain(names);
+        names.removeIf(topic -> !isActive(topic));
+        accepted.retainAll(names);
+        heldStarts.retainAll(names);
+        cleaningValues.keySet().retainAll(names);
+        new Round(List.copyOf(names), done).begin();
+    }
+
+    private final class Round {
+        private final List<String> topics;
+        private final Done done;
+        private final List<Problem> troubles = new ArrayList<>();
+        private final Set<String> released = new HashSet<>();
+
+        Round(List<String> topics, Done done) {
+            this.topics = topics;
+            this.done = done;
+        }
+
+        /** Protections are stored first, because they must not wait for a source that is down. */
+        void begin() {
+            alterEach(topics.iterator(), this::protections, () -> configs.read(topics, this::onRead));
+        }
+
+        private void onRead(SourceConfigs.Found found) {
+            troubles.addAll(found.problems());
+            alterEach(topics.iterator(), topic -> decide(topic, found.configs().get(topic)), this::end);
+        }
+
+        private void alterEach(Iterator<String> rest, Function<String, Map<String, String>> plan, Runnable then) {
+            while (rest.hasNext()) {
+                String topic = rest.next();
+                Map<String, String> changes = isActive(topic) ? plan.apply(topic) : Map.of();
+                if (!changes.isEmpty()) {
+                    alter(topic, changes, () -> alterEach(rest, plan, then));
+                    return;
+                }
+            }
+            then.run();
+        }
+
+        private Map<String, String> protections(String topic) {
+            DestinationConfigs destination = destination(topic);
+            Map<String, String> changes = new HashMap<>(pins(topic));
+            if (heldStarts.contains(topic) && !RetentionRules.isStartHeld(destination)) {
+                changes.put(RetentionRules.START_HELD, "true");
+            }
+            return changes;
+        }
+
+        /** @param read null if this round could not read the topic */
+        private Map<String, String> decide(String topic, EffectiveConfigs read) {
+            DestinationConfigs destination = destination(topic);
+            if (read == null) {
+                boolean unknown = configs.isDenied(topic) && configs.last(topic).isEmpty();
+                return unknown ? RetentionRules.placeholders(destination) : Map.of();
+            }
+            if (isRecreated(topic)) {
+                return Map.of();
+            }
+            boolean accept = accepted.remove(topic) || acceptsAll();
+            Map<String, String> changes = new HashMap<>();
+            for (Change change : destination.changes(read, accept)) {
+                String key = change.key();
+                if (change.action() == Action.APPLY) {
+                    changes.put(key, change.value());
+                } else if (change.action() == Action.HELD
+                        && !destination.overrides().containsKey(key)) {
+                    // A held value must not depend on a broker default, which a restart can change.
+                    changes.put(key, destination.value(key));
+                }
+            }
+            changes.put(RetentionRules.PLACEHOLDERS, null);
+            if (accept) {
+                released.add(topic);
+                changes.put(RetentionRules.START_HELD, null);
+            }
+            changes.entrySet()
+                    .removeIf(each ->
+                            each.getValue() == null && !destination.overrides().containsKey(each.getKey()));
+            return changes;
+        }
+
+        private void alter(String topic, Map<String, String> changes, Runnable then) {
+            mirror.onLoop(
+                    mirror.cluster().alterConfigs(topic, changes),
+                    altered -> {
+                        LOG.atInfo()
+                                .addKeyValue("mirror", mirror.name())
+                                .addKeyValue("topic", topic)
+                                .addKeyValue("changes", changes)
+                                .log("Changed the configs of a mirror topic");
+                        then.run();
+                    },
+                    failure -> {
+                        if (changes.size() == 1) {
+                            troubles.add(new Problem(
+                                    topic, changes.keySet() + " could not be changed: " + Texts.reason(failure)));
+                            then.run();
+                        } else {
+                            oneByOne(topic, new ArrayDeque<>(changes.entrySet()), then);
+                        }
+                    });
+        }
+
+        /** They don't fit together, or one of them does not fit: the others are taken. */
+        private void oneByOne(String topic, Deque<Map.Entry<String, String>> changes, Runnable then) {
+            Map.Entry<String, String> first = changes.poll();
+            if (first == null) {
+                then.run();
+                return;
+            }
+            Map<String, String> one = new HashMap<>();
+            one.put(first.getKey(), first.getValue());
+            alter(topic, one, () -> oneByOne(topic, changes, then));
+        }
+
+        private void gateCleaning(String topic) {
+            DestinationConfigs destination = destination(topic);
+            boolean allowed = configs.last(topic)
+                    .filter(last -> !configs.isDenied(topic))
+                    .map(last -> RetentionRules.mayClean(destination.changes(last, false))
+                            && !RetentionRules.defaultRemovesMore(destination, last))
+                    .orElseGet(() -> RetentionRules.hasOwnRetention(destination)
+                            && (configs.isDenied(topic)
+                                    || RetentionRules.placeholders(destination).isEmpty()));
+            if (allowed) {
+                Map<String, String> values = RetentionRules.cleaningValues(destination);
+                cleaningValues.put(topic, values);
+                mirror.cluster().allowCleaning(topic, values);
+            } else {
+                mirror.cluster().suspendCleaning(topic);
+            }
+        }
+
+        /** Topics with the same difference share a note. */
+        private List<String> notes(Collection<String> ordered) {
+            Map<String, List<String>> topicsByText = new LinkedHashMap<>();
+            for (String topic : ordered) {
+                differences(topic).forEach(text -> topicsByText
+                        .computeIfAbsent(text, key -> new ArrayList<>())
+                        .add(topic));
+            }
+            List<String> notes = new ArrayList<>();
+            topicsByText.forEach((text, names) -> {
+                if (notes.size() < NOTES_MAX) {
+                    notes.add(DIFFERS + (names.size() == 1 ? "topic " : "topics ") + Texts.some(names) + ": " + text);
+                }
+            });
+            if (topicsByText.size() > NOTES_MAX) {
+                notes.add(DIFFERS + (topicsByText.size() - NOTES_MAX)
+                        + " more configs; --stop --dry-run lists them by topic");
+            }
+            return notes;
+        }
+
+        private void end() {
+            heldStarts.removeAll(released);
+            int held = 0;
+            List<String> heldFirst = new ArrayList<>();
+            List<String> others = new ArrayList<>();
+            for (String topic : topics) {
+                if (isActive(topic)) {
+                    gateCleaning(topic);
+                    int count = heldCount(topic);
+                    held += count;
+                    (count > 0 ? heldFirst : others).add(topic);
+                }
+            }
+            heldFirst.addAll(others);
+            List<String> notes = notes(heldFirst);
+            mirror.meters().configsHeld(held);
+            problems = List.copyOf(troubles);
+            String error = troubles.isEmpty()
+                    ? null
+                    : String.join(
+                                    "; ",
+                                    troubles.stream()
+                                            .limit(PROBLEMS_MAX)
+                                            .map(Problem::toString)
+                                            .toList())
+                            + (troubles.size() > PROBLEMS_MAX
+                                    ? "; and " + (troubles.size() - PROBLEMS_MAX) + " more"
+                                    : "");
+            done.with(error == null && held > 0 ? new Outcome(HELD, null, notes) : Outcome.of(error, notes));
+        }
+    }
+}

@@ -1,0 +1,154 @@
+package io.kagami.mirror.sync;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.GroupDifference;
+import io.kagami.mirror.core.GroupRules;
+import io.kagami.mirror.core.SyncedOffset;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalGroups.Standing;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.status.FencedOffset;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.protocol.Printable;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * Compares the destination's current group offsets with the stored source offsets. It does not need the source, and gives the same result after a
+ * restart. Used on the mirror's loop only.
+ */
+public final class GroupComparison {
+
+    /**
+     * @param offset on the destination, or -1
+     * @param last null if no offset was read from the source
+     * @param difference null if there is none, or if the group is not selected
+     */
+    public record Row(String group, At at, long offset, SyncedOffset last, long ageMs, GroupDifference difference) {}
+
+    private final MirrorContext mirror;
+    private final PartitionLeaders leaders;
+    private final SyncedGroups synced;
+    private final Map<String, List<Row>> differing = new HashMap<>();
+    private final Map<String, String> failures = new HashMap<>();
+
+    GroupComparison(MirrorContext mirror, PartitionLeaders leaders, SyncedGroups synced) {
+        this.leaders = leaders;
+        this.mirror = mirror;
+        this.synced = synced;
+    }
+
+    /** {@code done} gets every offset of the topics, or none if they cannot be read; {@link #differences} then gives the reason. */
+    void compare(Collection<LocalTopic> topics, Consumer<List<Row>> done) {
+        Map<String, Uuid> ids = new HashMap<>();
+        topics.forEach(topic -> ids.put(topic.name(), topic.topicId()));
+        mirror.onLoop(
+                mirror.groups().standings(ids.keySet()),
+                groups -> leaders.statuses(ids.keySet(), statuses -> {
+                    List<Row> rows = rows(ids, groups, statuses.byPartition());
+                    ids.keySet().forEach(this::forget);
+                    differing.putAll(rows.stream()
+                            .filter(row -> row.difference() != null)
+                            .collect(Collectors.groupingBy(row -> row.at().topic())));
+                    done.accept(rows);
+                }),
+                failure -> {
+                    ids.keySet().forEach(topic -> failures.put(topic, Texts.reason(failure)));
+                    done.accept(List.of());
+                });
+    }
+
+    private List<Row> rows(Map<String, Uuid> ids, Map<String, Standing> groups, Map<At, PartitionStatus> statuses) {
+        Map<String, Set<At>> partitions = new HashMap<>();
+        groups.forEach((group, standing) ->
+                partitions.put(group, new HashSet<>(standing.offsets().keySet())));
+        ids.forEach((topic, id) -> synced.forEach(id, (key, last) -> partitions
+                .computeIfAbsent(key.group(), group -> new HashSet<>())
+                .add(new At(topic, key.partition()))));
+        List<Row> rows = new ArrayList<>();
+        partitions.forEach((group, all) -> {
+            Standing standing = groups.getOrDefault(group, Standing.NONE);
+            for (At at : all) {
+                SyncedOffsets.Key key = new SyncedOffsets.Key(group, ids.get(at.topic()), at.partition());
+                SyncedOffset last = synced.get(key);
+                long offset = offsetAfterStop(statuses.get(at), at, standing, last);
+                GroupDifference difference =
+                        GroupDifference.of(last, offset, standing.subscribed().contains(at.topic()));
+                boolean named =
+                        difference != null && mirror.config().syncs().groups().matches(group);
+                if (offset >= 0 || named) {
+                    rows.add(new Row(group, at, offset, last, synced.ageMs(key), named ? difference : null));
+                }
+            }
+        });
+        return rows;
+    }
+
+    /** A stop advances a clamped offset over the records that have arrived since the sync. For an active topic, this predicts the result. */
+    private long offsetAfterStop(PartitionStatus status, At at, Standing standing, SyncedOffset last) {
+        long offset = standing.offset(at);
+        if (offset < 0
+                || status == null
+                || GroupDifference.of(last, offset, standing.subscribed().contains(at.topic()))
+                        != GroupDifference.CLAMPED
+                || !mirror.covers(at.topic())) {
+            return offset;
+        }
+        return status.log()
+                .map(log -> GroupRules.atStop(last, offset, true, log.endOffset(), FencedOffset.range(log)))
+                .orElse(offset);
+    }
+
+    /** One sentence for each wanted kind of difference that the last comparison of these topics found. */
+    List<String> differences(Collection<String> topics, Predicate<GroupDifference> wanted) {
+        Map<GroupDifference, Map<String, List<Row>>> kinds = new EnumMap<>(GroupDifference.class);
+        topics.stream()
+                .flatMap(topic -> differing.getOrDefault(topic, List.of()).stream())
+                .filter(row -> wanted.test(row.difference()))
+                .forEach(row -> kinds.computeIfAbsent(row.difference(), kind -> new TreeMap<>())
+                        .computeIfAbsent(row.group(), group -> new ArrayList<>())
+                        .add(row));
+        List<String> sentences = new ArrayList<>();
+        kinds.forEach((kind, groups) ->
+                sentences.add(kind.text() + ": " + Texts.named(groups.values(), GroupComparison::text)));
+        topics.stream()
+                .filter(failures::containsKey)
+                .findFirst()
+                .ifPresent(topic ->
+                        sentences.add("the destination's committed offsets are not known: " + failures.get(topic)));
+        return sentences;
+    }
+
+    private static String text(List<Row> ofGroup) {
+        Row first = ofGroup.stream()
+                .min(Comparator.comparing(
+                        Row::at, Comparator.comparing(At::topic).thenComparingInt(At::partition)))
+                .orElseThrow();
+        boolean onSource = first.last() != null && first.difference() != GroupDifference.GONE;
+        return Printable.of(first.group()) + " (" + first.at().topic() + "-"
+                + first.at().partition()
+                + (first.offset() < 0 ? " without an offset" : " at " + first.offset())
+                + (onSource ? ", source " + first.last().sourceOffset() : "")
+                + (ofGroup.size() > 1 ? ", first of " + ofGroup.size() + " partitions" : "") + ")";
+    }
+
+    void forget(String topic) {
+        differing.remove(topic);
+        failures.remove(topic);
+    }
+}

@@ -1,0 +1,54 @@
+package io.kagami.mirror.sync;
+
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** What one round of the group sync could not do, by topic. */
+final class GroupProblems {
+    private static final int SHOWN_MAX = 5;
+
+    private final Set<String> general = new LinkedHashSet<>();
+    private final Map<String, Set<String>> failed = new TreeMap<>();
+    private final Map<String, Set<String>> postponed = new TreeMap<>();
+
+    /** An error that may concern any topic. */
+    void failed(String text) {
+        add(general, text);
+    }
+
+    void failed(String topic, String text) {
+        add(failed.computeIfAbsent(topic, key -> new LinkedHashSet<>()), text);
+    }
+
+    /** Work that is left for a later round. It is not an error, but a drain waits for it. */
+    void postponed(String topic, String text) {
+        add(postponed.computeIfAbsent(topic, key -> new LinkedHashSet<>()), text);
+    }
+
+    private static void add(Set<String> texts, String text) {
+        texts.add(texts.size() < SHOWN_MAX || texts.contains(text) ? text : "further problems are not shown");
+    }
+
+    boolean hasFailed(String topic) {
+        return !general.isEmpty() || failed.containsKey(topic);
+    }
+
+    List<String> of(Collection<String> topics) {
+        Set<String> texts = new LinkedHashSet<>(general);
+        for (String topic : topics) {
+            failed.getOrDefault(topic, Set.of()).forEach(text -> add(texts, text));
+            postponed.getOrDefault(topic, Set.of()).forEach(text -> add(texts, text));
+        }
+        return List.copyOf(texts);
+    }
+
+    /** Null if nothing failed. */
+    String error() {
+        List<String> texts = of(failed.keySet());
+        return texts.isEmpty() ? null : String.join("; ", texts);
+    }
+}

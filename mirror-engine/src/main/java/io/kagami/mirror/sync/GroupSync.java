@@ -1,0 +1,406 @@
+package io.kagami.mirror.sync;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.Windows;
+import io.kagami.mirror.core.GroupRules;
+import io.kagami.mirror.core.GroupRules.There;
+import io.kagami.mirror.core.GroupRules.Verdict;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.SyncedOffset;
+import io.kagami.mirror.core.SyncedOffset.State;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalGroups.Standing;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceFaults;
+import io.kagami.mirror.source.SourceGroups;
+import io.kagami.mirror.source.SourceGroups.Offsets;
+import io.kagami.mirror.status.FencedOffset;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.sync.SyncTimer.Done;
+import io.kagami.mirror.sync.SyncTimer.Outcome;
+import io.kagami.protocol.Printable;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Syncs the committed offsets of the source's groups for partitions that are MIRRORING. Used on the mirror's loop only. */
+final class GroupSync {
+    private static final int READS_IN_FLIGHT = 500;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final SyncedGroups synced;
+    private final PartitionLeaders leaders;
+    private final Set<String> shareGroups = new TreeSet<>();
+    /** Whether the last round that covered a topic did so without an error. */
+    private final Map<String, Boolean> succeeded = new HashMap<>();
+
+    private GroupProblems lastProblems = new GroupProblems();
+
+    /** One offset that was read from the source. */
+    private record Item(SyncedOffsets.Key key, At at, There source) {}
+
+    GroupSync(MirrorContext mirror, SourceCluster source, SyncedGroups synced, PartitionLeaders leaders) {
+        this.mirror = mirror;
+        this.source = source;
+        this.synced = synced;
+        this.leaders = leaders;
+    }
+
+    /** @param stable whether a pending transactional commit is a problem, as it is for a drain */
+    void round(boolean stable, Done done) {
+        leaders.statuses(mirror.topicNames(), statuses -> new Round(done).start(statuses, stable));
+    }
+
+    /** What the last round could not do for these topics. */
+    List<String> problems(Collection<String> topics) {
+        return lastProblems.of(topics);
+    }
+
+    /** Selected groups whose offsets cannot be read. They may consume any topic. */
+    List<String> unsynced() {
+        List<String> notes = new ArrayList<>();
+        if (!shareGroups.isEmpty()) {
+            notes.add("share groups are not synced: " + Texts.named(shareGroups, Printable::of));
+        }
+        Set<String> denied = source.faults().deniedGroups();
+        if (!denied.isEmpty()) {
+            notes.add("groups not synced because of a missing ACL: " + Texts.named(denied, Printable::of));
+        }
+        return notes;
+    }
+
+    /** Why the topic's offsets may differ from the source's in ways that no comparison shows. */
+    List<String> differences(String topic) {
+        List<String> notes = new ArrayList<>(unsynced());
+        if (!succeeded.getOrDefault(topic, false)
+                && !mirror.config().syncs().groups().isEmpty()) {
+            notes.add("group offsets may be out of date: "
+                    + (succeeded.containsKey(topic)
+                            ? "their last sync failed"
+                            : "they were not synced since the topic or the broker was started"));
+        }
+        return notes;
+    }
+
+    void forget(String topic) {
+        succeeded.remove(topic);
+    }
+
+    private final class Round implements SourceGroups.Reader {
+        private final Done done;
+        private final TopicSelector selected = mirror.config().syncs().groups();
+        private final Set<At> mirrored = new HashSet<>();
+        private final Map<String, Uuid> topics = new HashMap<>();
+        /** The partitions for which each selected group had an offset on the source. */
+        private final Map<String, List<At>> known = new HashMap<>();
+
+        private final GroupProblems problems = new GroupProblems();
+        private final Set<String> denied = new TreeSet<>();
+        private final Set<String> skipped = new HashSet<>();
+        private int groupCount;
+        private int offsetCount;
+
+        Round(Done done) {
+            this.done = done;
+        }
+
+        void start(StatusSnapshot statuses, boolean stable) {
+            Set<Uuid> all = new HashSet<>();
+            for (PartitionStatus part : statuses.all().toList()) {
+                all.add(part.id().topicId());
+                if (part.phase() == Phase.MIRRORING) {
+                    mirrored.add(part.at());
+                    topics.put(part.id().topic(), part.id().topicId());
+                } else {
+                    notMirroring(part.at());
+                }
+            }
+            synced.retain(all);
+            if (mirrored.isEmpty()) {
+                lastProblems = problems;
+                source.faults().deniedGroups(Set.of());
+                done.with(Outcome.of(null, List.of()));
+                return;
+            }
+            topics.forEach((topic, id) -> synced.forEach(id, (key, last) -> {
+                At at = new At(topic, key.partition());
+                if (last.state() != State.GONE && mirrored.contains(at)) {
+                    known.computeIfAbsent(key.group(), group -> new ArrayList<>())
+                            .add(at);
+                }
+            }));
+            known.keySet().removeIf(group -> !selected.matches(group));
+            List<String> literal = mirror.config().filters().getOrDefault(MirrorKey.GROUPS_INCLUDE, List.of()).stream()
+                    .filter(entry -> TopicSelector.plainName(entry)
+                            && !entry.equals(TopicSelector.ALL)
+                            && selected.matches(entry))
+                    .toList();
+            new SourceGroups(
+                            source,
+                            mirror.executor(),
+                            new SourceGroups.Query(selected, known.keySet(), literal, mirrored, stable),
+                            this)
+                    .read();
+        }
+
+        private void notMirroring(At at) {
+            problems.postponed(at.topic(), "partition " + at.partition() + " was not mirroring");
+        }
+
+        @Override
+        public void onProblem(String text) {
+            problems.failed(text);
+        }
+
+        @Override
+        public void onDenied(String group) {
+            denied.add(group);
+            String text = SourceFaults.groupAclNote(List.of(group)) + ", or add the group to groups.exclude";
+            if (known.containsKey(group)) {
+                known.get(group).forEach(at -> problems.failed(at.topic(), text));
+            } else {
+                problems.failed(text);
+            }
+        }
+
+        @Override
+        public void onGroups(Map<String, Offsets> groups, long requestedAtMs, Runnable next) {
+            Set<String> omitted = new TreeSet<>();
+            groups.forEach((group, offsets) -> known.getOrDefault(group, List.of()).stream()
+                    .filter(at -> !offsets.has(at))
+                    .forEach(at -> omitted.add(at.topic())));
+            findHidden(omitted, hidden -> sync(groups, hidden, requestedAtMs, next));
+        }
+
+        /** OffsetFetch silently omits topics that the principal may not describe, so an absent offset alone does not prove a deletion. */
+        private void findHidden(Set<String> omitted, Consumer<Set<String>> then) {
+            if (omitted.isEmpty()) {
+                then.accept(omitted);
+                return;
+            }
+            source.metadata(
+                    omitted,
+                    metadata -> {
+                        omitted.removeIf(topic -> !source.faults().isDenied(AclOperation.DESCRIBE, topic));
+                        omitted.forEach(topic -> problems.failed(
+                                topic,
+                                "the offsets for topic " + topic + " cannot be read without a DESCRIBE ACL on it"));
+                        then.accept(omitted);
+                    },
+                    failure -> {
+                        problems.failed(Texts.reason(failure));
+                        then.accept(omitted);
+                    });
+        }
+
+        private void sync(Map<String, Offsets> groups, Set<String> hidden, long requestedAtMs, Runnable next) {
+            List<Item> items = new ArrayList<>();
+            Map<SyncedOffsets.Key, SyncedOffset> toStore = new HashMap<>();
+            groups.forEach((group, offsets) -> {
+                offsets.errors().forEach((at, error) -> onError(group, at, error));
+                offsets.committed().forEach((at, value) -> items.add(new Item(key(group, at), at, value)));
+                for (At at : known.getOrDefault(group, List.of())) {
+                    SyncedOffset last =
+                            offsets.has(at) || hidden.contains(at.topic()) ? null : synced.get(key(group, at));
+                    if (last != null) {
+                        toStore.put(key(group, at), last.with(State.GONE));
+                    }
+                }
+            });
+            readDestination(
+                    groups,
+                    standings -> readStatuses(items, statuses -> {
+                        items.removeIf(item -> !standings.containsKey(item.key().group()));
+                        for (Item item : items) {
+                            log(item, statuses)
+                                    .ifPresent(log -> toStore.put(
+                                            item.key(),
+                                            judge(item, standings, log).before()));
+                        }
+                        synced.store(
+                                toStore,
+                                this::notStored,
+                                () -> readStatuses(
+                                        items, current -> commit(items, standings, current, requestedAtMs, next)));
+                    }));
+        }
+
+        private void onError(String group, At at, Errors error) {
+            String offset = "the offset of group " + Printable.of(group) + " for " + at.topic() + "-" + at.partition();
+            if (error == Errors.UNSTABLE_OFFSET_COMMIT) {
+                problems.postponed(
+                        at.topic(), offset + " waits for an open transaction on the source (" + error.name() + ")");
+            } else {
+                problems.failed(at.topic(), offset + " cannot be read from the source: " + error.name());
+            }
+        }
+
+        private void readDestination(Map<String, Offsets> groups, Consumer<Map<String, Standing>> then) {
+            Map<String, Standing> standings = new HashMap<>();
+            List<String> relevant = groups.keySet().stream()
+                    .filter(group -> !groups.get(group).committed().isEmpty())
+                    .toList();
+            groupCount += relevant.size();
+            Windows.run(
+                    relevant,
+                    READS_IN_FLIGHT,
+                    (group, next) -> {
+                        Set<At> partitions = groups.get(group).committed().keySet();
+                        mirror.onLoop(
+                                mirror.groups().standing(group, partitions),
+                                standing -> {
+                                    standings.put(group, standing);
+                                    if (!standing.subscribed().isEmpty()) {
+                                        skipped.add(group);
+                                    }
+                                    next.run();
+                                },
+                                failure -> {
+                                    String text = "group " + Printable.of(group)
+                                            + " cannot be read on the destination: " + Texts.reason(failure);
+                                    partitions.forEach(at -> problems.failed(at.topic(), text));
+                                    next.run();
+                                });
+                    },
+                    () -> then.accept(standings));
+        }
+
+        /** Requests the current status of the items' partitions. */
+        private void readStatuses(List<Item> items, Consumer<Map<At, PartitionStatus>> then) {
+            leaders.statuses(
+                    items.stream().map(item -> item.at().topic()).collect(Collectors.toSet()),
+                    statuses -> then.accept(statuses.byPartition()));
+        }
+
+        /** Empty if the partition accepts no offsets at the moment. */
+        private Optional<Position> log(Item item, Map<At, PartitionStatus> statuses) {
+            Optional<Position> log = Optional.ofNullable(statuses.get(item.at()))
+                    .filter(status -> status.phase() == Phase.MIRRORING
+                            && status.id().topicId().equals(item.key().topicId()))
+                    .flatMap(PartitionStatus::log);
+            if (log.isEmpty()) {
+                notMirroring(item.at());
+            }
+            return log;
+        }
+
+        private Verdict judge(Item item, Map<String, Standing> standings, Position log) {
+            Standing standing = standings.get(item.key().group());
+            return GroupRules.judge(
+                    item.source().offset(),
+                    synced.get(item.key()),
+                    standing.offset(item.at()),
+                    standing.subscribed().contains(item.at().topic()),
+                    FencedOffset.range(log));
+        }
+
+        /** Decides again, since the log may have changed while the source's offsets were being stored. */
+        private void commit(
+                List<Item> items,
+                Map<String, Standing> standings,
+                Map<At, PartitionStatus> statuses,
+                long requestedAtMs,
+                Runnable next) {
+            OffsetCommits commits = new OffsetCommits(mirror, leaders);
+            Map<SyncedOffsets.Key, SyncedOffset> toStore = new HashMap<>();
+            List<SyncedOffsets.Key> movedBack = new ArrayList<>();
+            for (Item item : items) {
+                Position log = log(item, statuses).orElse(null);
+                if (log == null) {
+                    continue;
+                }
+                Verdict verdict = judge(item, standings, log);
+                Runnable settled = () -> {
+                    toStore.put(item.key(), verdict.after());
+                    if (verdict.offset()
+                            == FencedOffset.range(log).clamp(item.source().offset())) {
+                        synced.confirm(item.key(), requestedAtMs);
+                    }
+                };
+                if (!verdict.commit()) {
+                    settled.run();
+                    continue;
+                }
+                if (verdict.back()) {
+                    movedBack.add(item.key());
+                }
+                String group = item.key().group();
+                PartitionStatus status = statuses.get(item.at());
+                FencedOffset change = new FencedOffset(
+                        status.id(),
+                        status.action(),
+                        standings.get(group).offset(item.at()),
+                        verdict.offset(),
+                        item.source(),
+                        false);
+                commits.add(group, change, applied -> {
+                    if (applied) {
+                        offsetCount++;
+                        settled.run();
+                    } else {
+                        problems.postponed(
+                                item.at().topic(),
+                                "group " + Printable.of(group) + " changed on the destination during the sync");
+                    }
+                });
+            }
+            Runnable store = () -> synced.store(toStore, this::notStored, next);
+            commits.run(problems::failed, movedBack.isEmpty() ? store : () -> flush(store, next));
+        }
+
+        /** A backward commit stays PENDING until it is on disk. */
+        private void flush(Runnable then, Runnable otherwise) {
+            mirror.onLoop(mirror.groups().flush(), flushed -> then.run(), failure -> {
+                notStored(failure);
+                otherwise.run();
+            });
+        }
+
+        private void notStored(Throwable failure) {
+            problems.failed("the synced offsets could not be stored: " + Texts.reason(failure));
+        }
+
+        private SyncedOffsets.Key key(String group, At at) {
+            return new SyncedOffsets.Key(group, topics.get(at.topic()), at.partition());
+        }
+
+        @Override
+        public void onEnd(Set<String> listedShareGroups, boolean complete) {
+            // An incomplete round does not disprove what an earlier round found.
+            shareGroups.removeIf(group -> complete || !selected.matches(group));
+            shareGroups.addAll(listedShareGroups);
+            if (!complete) {
+                source.faults().deniedGroups().stream()
+                        .filter(selected::matches)
+                        .forEach(denied::add);
+            }
+            source.faults().deniedGroups(denied);
+            topics.keySet().forEach(topic -> succeeded.put(topic, !problems.hasFailed(topic)));
+            lastProblems = problems;
+            mirror.meters().groups(groupCount, skipped.size());
+            done.with(Outcome.of(
+                    problems.error(),
+                    List.of(groupCount + " groups of the source have offsets for these topics, " + offsetCount
+                            + " offsets were committed in the last round")));
+        }
+    }
+}

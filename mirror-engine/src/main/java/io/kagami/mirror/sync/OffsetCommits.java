@@ -1,0 +1,85 @@
+package io.kagami.mirror.sync;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.Windows;
+import io.kagami.mirror.status.FencedOffset;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.protocol.Printable;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Collects offsets of many groups and commits them on the destination. Used once, on the mirror's loop only. */
+final class OffsetCommits {
+    private static final Logger LOG = LoggerFactory.getLogger(OffsetCommits.class);
+    private static final int OFFSETS_PER_COMMIT = 500;
+    private static final int COMMITS_IN_FLIGHT = 500;
+
+    /** A commit covers one topic, so that its failure affects no other. */
+    private record Target(String group, String topic) {}
+
+    private record Entry(String group, FencedOffset change, Consumer<Boolean> applied) {}
+
+    private final MirrorContext mirror;
+    private final PartitionLeaders leaders;
+    private final Map<Target, List<Entry>> entries = new LinkedHashMap<>();
+
+    OffsetCommits(MirrorContext mirror, PartitionLeaders leaders) {
+        this.mirror = mirror;
+        this.leaders = leaders;
+    }
+
+    /** @param applied gets false if the group or the partition changed in the meantime; not called if the commit fails */
+    void add(String group, FencedOffset change, Consumer<Boolean> applied) {
+        entries.computeIfAbsent(new Target(group, change.partition().topic()), target -> new ArrayList<>())
+                .add(new Entry(group, change, applied));
+    }
+
+    /** @param failed gets the topic and the reason of each commit that fails */
+    void run(BiConsumer<String, String> failed, Runnable done) {
+        List<List<Entry>> commits = entries.values().stream()
+                .flatMap(all -> Windows.split(all, OFFSETS_PER_COMMIT).stream())
+                .toList();
+        Windows.run(commits, COMMITS_IN_FLIGHT, (commit, next) -> commit(commit, failed, next), done);
+    }
+
+    private void commit(List<Entry> commit, BiConsumer<String, String> failed, Runnable next) {
+        Entry first = commit.get(0);
+        leaders.commit(
+                first.group(),
+                commit.stream().map(Entry::change).toList(),
+                applied -> {
+                    mirror.meters().groupOffsets(applied.size());
+                    commit.forEach(entry ->
+                            report(entry, applied.contains(entry.change().at())));
+                    next.run();
+                },
+                failure -> {
+                    failed.accept(
+                            first.change().partition().topic(),
+                            "the offsets of group " + Printable.of(first.group())
+                                    + " could not be committed on the destination: " + Texts.reason(failure));
+                    next.run();
+                });
+    }
+
+    private void report(Entry entry, boolean applied) {
+        if (applied && entry.change().offset() < entry.change().expected()) {
+            LOG.atInfo()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("group", Printable.of(entry.group()))
+                    .addKeyValue("topic", entry.change().partition().topic())
+                    .addKeyValue("partition", entry.change().partition().partition())
+                    .addKeyValue("from", entry.change().expected())
+                    .addKeyValue("to", entry.change().offset())
+                    .log("A committed offset was moved back");
+        }
+        entry.applied().accept(applied);
+    }
+}

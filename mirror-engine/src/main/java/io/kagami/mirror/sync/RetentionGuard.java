@@ -1,0 +1,91 @@
+package io.kagami.mirror.sync;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.DestinationConfigs;
+import io.kagami.mirror.core.RetentionRules;
+import io.kagami.mirror.status.RetentionCheck;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * Decides whether records that the source has deleted are deleted on the destination too. The deletion may come from a retention change that the
+ * config sync has not seen yet, so the topic's configs are read again first, batched across partitions. Used on the mirror's loop only.
+ */
+public final class RetentionGuard implements RetentionCheck {
+    private static final long READ_PAUSE_MS = 200;
+    private static final long RETRY_MS = 1000;
+
+    private record Check(String topic, BooleanSupplier wanted, Consumer<Verdict> then) {}
+
+    private final MirrorContext mirror;
+    private final ConfigSync sync;
+    /** Bounded by the partitions: each waits for its verdict before it checks again. */
+    private final List<Check> waiting = new ArrayList<>();
+
+    private boolean busy;
+
+    public RetentionGuard(MirrorContext mirror, ConfigSync sync) {
+        this.mirror = mirror;
+        this.sync = sync;
+    }
+
+    @Override
+    public boolean keeps(String topic) {
+        return RetentionRules.hasOwnRetention(destination(topic)) || sync.isStartHeld(topic);
+    }
+
+    @Override
+    public void check(String topic, BooleanSupplier wanted, Consumer<Verdict> then) {
+        if (keeps(topic) || mirror.config().syncs().destructiveConfigs()) {
+            then.accept(verdict(topic, true));
+            return;
+        }
+        waiting.add(new Check(topic, wanted, then));
+        if (!busy) {
+            busy = true;
+            mirror.executor().post(this::read);
+        }
+    }
+
+    private void read() {
+        if (waiting.isEmpty()) {
+            busy = false;
+            return;
+        }
+        List<Check> batch = List.copyOf(waiting);
+        waiting.clear();
+        List<String> topics = batch.stream()
+                .filter(check -> check.wanted().getAsBoolean())
+                .map(Check::topic)
+                .distinct()
+                .toList();
+        sync.sourceConfigs().read(topics, found -> {
+            for (Check check : batch) {
+                boolean fresh = found.configs().containsKey(check.topic());
+                check.then().accept(check.wanted().getAsBoolean() ? verdict(check.topic(), fresh) : Verdict.UNKNOWN);
+            }
+            mirror.executor().after(found.problems().isEmpty() ? READ_PAUSE_MS : RETRY_MS, this::read);
+        });
+    }
+
+    private Verdict verdict(String topic, boolean fresh) {
+        DestinationConfigs destination = destination(topic);
+        if (RetentionRules.hasOwnRetention(destination)) {
+            return Verdict.OWN_RETENTION;
+        }
+        if (sync.heldCount(topic) > 0) {
+            sync.holdStart(topic);
+            return Verdict.HELD;
+        }
+        // If the source does not reveal its configs, its log start offset is the only bound on the copy's size.
+        boolean hidden = sync.sourceConfigs().isDenied(topic)
+                || !RetentionRules.placeholderKeys(destination).isEmpty();
+        return fresh || hidden ? Verdict.DELETE : Verdict.UNKNOWN;
+    }
+
+    private DestinationConfigs destination(String topic) {
+        return mirror.destinationConfigs(mirror.cluster().configs(topic));
+    }
+}

@@ -1,0 +1,172 @@
+package io.kagami.mirror.sync;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorExecutor;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs one sync again and again, one round at a time, and knows how it stands. A round that fails stops nothing else. Loop only. */
+final class SyncTimer {
+    private static final Logger LOG = LoggerFactory.getLogger(SyncTimer.class);
+    /** After partitions began to mirror a round comes this soon, but not more often than every {@link #HURRY_EVERY_MS}. */
+    private static final long HURRY_MS = 500;
+
+    private static final long HURRY_EVERY_MS = 5000;
+    /** A failed round is tried again after this, if the interval is longer. */
+    private static final long AGAIN_MS = 5000;
+
+    private final MirrorContext mirror;
+    private final String name;
+    private final LongSupplier intervalMs;
+    private final Work work;
+    private final List<Runnable> waiting = new ArrayList<>();
+
+    private MirrorExecutor.Cancel timer = () -> {};
+    private long dueMs = Long.MAX_VALUE;
+    private long startedMs = -1;
+    private boolean running;
+    /** {@link #soon} was called during the running round, which may have missed the change. */
+    private boolean again;
+
+    private boolean closed;
+    private long successMs = -1;
+    private Outcome last = new Outcome("PENDING", null, List.of());
+
+    /** One round; {@code done} must be called once, in a turn. */
+    interface Work {
+        void round(Done done);
+    }
+
+    interface Done {
+        void with(Outcome outcome);
+    }
+
+    /**
+     * How a round ended.
+     *
+     * @param error null when everything went well
+     */
+    record Outcome(String state, String error, List<String> notes) {
+        static Outcome of(String error, List<String> notes) {
+            return new Outcome(error == null ? "OK" : "FAILED", error, notes);
+        }
+    }
+
+    SyncTimer(MirrorContext mirror, String name, LongSupplier intervalMs, Work work) {
+        this.mirror = mirror;
+        this.name = name;
+        this.intervalMs = intervalMs;
+        this.work = work;
+    }
+
+    void begin() {
+        schedule(Math.min(intervalMs.getAsLong(), HURRY_MS));
+    }
+
+    /** Something is there now that a round would do something for. */
+    void soon() {
+        again = running;
+        long early = Math.max(
+                HURRY_MS,
+                startedMs < 0
+                        ? 0
+                        : startedMs + HURRY_EVERY_MS - mirror.executor().elapsedMs());
+        if (mirror.executor().elapsedMs() + early < dueMs) {
+            schedule(early);
+        }
+    }
+
+    /** A whole round that begins now, or after the one that runs. */
+    void now(Runnable then) {
+        waiting.add(then);
+        if (!running) {
+            run();
+        }
+    }
+
+    private void schedule(long delayMs) {
+        if (closed) {
+            return;
+        }
+        timer.cancel();
+        dueMs = mirror.executor().elapsedMs() + delayMs;
+        timer = mirror.executor().after(delayMs, () -> {
+            dueMs = Long.MAX_VALUE;
+            if (!running) {
+                run();
+            }
+        });
+    }
+
+    private void run() {
+        if (closed) {
+            return;
+        }
+        running = true;
+        again = false;
+        startedMs = mirror.executor().elapsedMs();
+        List<Runnable> answering = List.copyOf(waiting);
+        waiting.clear();
+        boolean[] answered = new boolean[1];
+        work.round(outcome -> {
+            if (answered[0]) {
+                throw new IllegalStateException("a round of the " + name + " sync ended twice");
+            }
+            answered[0] = true;
+            ended(outcome);
+            answering.forEach(Runnable::run);
+        });
+    }
+
+    private void ended(Outcome outcome) {
+        running = false;
+        // Logged once per outage: the text varies between rounds, and describe has the current one.
+        boolean news = outcome.error() != null && last.error() == null;
+        last = outcome;
+        if (outcome.error() == null) {
+            successMs = mirror.executor().elapsedMs();
+            mirror.meters().synced(name, successMs);
+        } else {
+            mirror.meters().syncFailed(name);
+        }
+        if (news) {
+            LOG.atWarn()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("sync", name)
+                    .addKeyValue("reason", outcome.error())
+                    .log("A sync of the mirror could not do all; it is tried again, data goes on");
+        }
+        if (!waiting.isEmpty()) {
+            mirror.executor().post(() -> {
+                if (!running) {
+                    run();
+                }
+            });
+        } else {
+            long every = intervalMs.getAsLong();
+            schedule(outcome.error() == null ? every : Math.min(every, AGAIN_MS));
+            if (again) {
+                soon();
+            }
+        }
+    }
+
+    MirrorSync report() {
+        return new MirrorSync(
+                name,
+                last.state(),
+                last.error(),
+                successMs < 0 ? -1 : Math.max(0, mirror.executor().elapsedMs() - successMs),
+                last.notes());
+    }
+
+    void close() {
+        closed = true;
+        timer.cancel();
+        waiting.clear();
+    }
+}

@@ -1,0 +1,92 @@
+package io.kagami.mirror.sync;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Windows;
+import io.kagami.mirror.core.SyncedOffset;
+import io.kagami.mirror.ports.SyncedOffsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+
+/** The stored source offsets of a mirror's groups, indexed by topic, and their ages. Used on the mirror's loop only. */
+final class SyncedGroups {
+    private static final int OFFSETS_PER_WRITE = 2000;
+    private static final long NEVER = Long.MIN_VALUE;
+
+    private final MirrorContext mirror;
+    /** When each offset was last in sync. The times do not survive a restart. */
+    private final Map<Uuid, Map<SyncedOffsets.Key, Long>> topics = new HashMap<>();
+
+    SyncedGroups(MirrorContext mirror) {
+        this.mirror = mirror;
+    }
+
+    /** Requires that the store is loaded. */
+    void load() {
+        mirror.synced().groupKeys(mirror.name()).forEach(key -> index(key).putIfAbsent(key, NEVER));
+    }
+
+    private Map<SyncedOffsets.Key, Long> index(SyncedOffsets.Key key) {
+        return topics.computeIfAbsent(key.topicId(), id -> new HashMap<>());
+    }
+
+    /** Drops the topics that have left the mirror. */
+    void retain(Set<Uuid> topicIds) {
+        topics.keySet().retainAll(topicIds);
+    }
+
+    /** Null if nothing is stored. */
+    SyncedOffset get(SyncedOffsets.Key key) {
+        OptionalLong stored = mirror.synced().last(mirror.name(), key);
+        return stored.isEmpty() ? null : SyncedOffset.decode(stored.getAsLong());
+    }
+
+    boolean has(Uuid topicId) {
+        return topics.containsKey(topicId);
+    }
+
+    void forEach(Uuid topicId, BiConsumer<SyncedOffsets.Key, SyncedOffset> action) {
+        for (SyncedOffsets.Key key : topics.getOrDefault(topicId, Map.of()).keySet()) {
+            SyncedOffset stored = get(key);
+            if (stored != null) {
+                action.accept(key, stored);
+            }
+        }
+    }
+
+    /** Writes the values that differ from the stored ones. {@code done} also runs after a failure. */
+    void store(Map<SyncedOffsets.Key, SyncedOffset> values, Consumer<Throwable> failed, Runnable done) {
+        values.keySet().forEach(key -> index(key).putIfAbsent(key, NEVER));
+        List<SyncedOffsets.Key> changed = values.keySet().stream()
+                .filter(key -> !values.get(key).equals(get(key)))
+                .toList();
+        Windows.run(
+                Windows.split(changed, OFFSETS_PER_WRITE),
+                1,
+                (keys, next) -> {
+                    Map<SyncedOffsets.Key, Long> encoded = new HashMap<>();
+                    keys.forEach(key -> encoded.put(key, values.get(key).encode()));
+                    mirror.onLoop(mirror.synced().put(mirror.name(), encoded), stored -> next.run(), failure -> {
+                        failed.accept(failure);
+                        next.run();
+                    });
+                },
+                done);
+    }
+
+    /** The destination has the offset that was requested from the source at that time. */
+    void confirm(SyncedOffsets.Key key, long requestedAtMs) {
+        index(key).put(key, requestedAtMs);
+    }
+
+    /** Time since the offset was last in sync, or -1 if that is not known. */
+    long ageMs(SyncedOffsets.Key key) {
+        long atMs = topics.getOrDefault(key.topicId(), Map.of()).getOrDefault(key, NEVER);
+        return atMs == NEVER ? -1 : mirror.executor().elapsedMs() - atMs;
+    }
+}

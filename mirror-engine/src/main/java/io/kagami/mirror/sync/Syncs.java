@@ -1,0 +1,190 @@
+package io.kagami.mirror.sync;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.MirrorMeters;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.GroupDifference;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** What a mirror takes over beside the data: committed offsets and topic configs, each in its own time. Loop only. */
+public final class Syncs {
+    /** Describe and dry runs wait this long for the destination's group coordinator, then use the last comparison. */
+    private static final long COMPARE_MS = 1000;
+
+    private final MirrorContext mirror;
+    private final SyncedGroups synced;
+    private final GroupSync groupSync;
+    private final GroupComparison comparison;
+    private final OffsetClamp clamp;
+    private final SyncTimer groups;
+    private final SyncTimer configs;
+    private final ConfigSync configSync;
+    private final Map<Long, Runnable> comparing = new HashMap<>();
+    private long comparisons;
+    private int drainsWaiting;
+
+    public Syncs(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, ConfigSync configSync) {
+        this.configSync = configSync;
+        this.configs = configSync.timer();
+        this.mirror = mirror;
+        this.synced = new SyncedGroups(mirror);
+        this.groupSync = new GroupSync(mirror, source, synced, leaders);
+        this.comparison = new GroupComparison(mirror, leaders, synced);
+        this.clamp = new OffsetClamp(mirror, leaders, synced);
+        this.groups = new SyncTimer(mirror, MirrorMeters.GROUPS, () -> groupsEveryMs(mirror), this::groupRound);
+    }
+
+    private void groupRound(SyncTimer.Done done) {
+        groupSync.round(drainsWaiting > 0, outcome -> compareGroups(() -> done.with(outcome)));
+    }
+
+    private List<LocalTopic> activeTopics() {
+        return mirror.cluster().topicsOf(mirror.name()).stream()
+                .filter(topic -> topic.desired() != Desired.STOPPED)
+                .toList();
+    }
+
+    /** Makes {@link #report} and {@link #differences} reflect commits on the destination since the last round. */
+    public void compareGroups(Runnable then) {
+        long id = ++comparisons;
+        comparing.put(id, then);
+        MirrorExecutor.Cancel timer = mirror.executor().after(COMPARE_MS, () -> compared(id));
+        comparison.compare(activeTopics(), rows -> {
+            timer.cancel();
+            compared(id);
+        });
+    }
+
+    private void compared(long id) {
+        Runnable then = comparing.remove(id);
+        if (then != null) {
+            then.run();
+        }
+    }
+
+    /** Reads the topic's group offsets for its receipt, and updates its {@link #differences}. */
+    public void groupOffsets(LocalTopic topic, Consumer<List<GroupComparison.Row>> done) {
+        comparison.compare(List.of(topic), done);
+    }
+
+    /** Drops what was kept about the topic's groups for its receipt. */
+    public void receiptWritten(String topic) {
+        comparison.forget(topic);
+        clamp.forget(topic);
+        groupSync.forget(topic);
+    }
+
+    /** Brings the synced offsets of a stopping partition into the range of its log. */
+    public void clampOffsets(PartitionStatus partition, long mirroredEnd, Runnable done) {
+        clamp.clamp(partition, mirroredEnd, done);
+    }
+
+    private static long groupsEveryMs(MirrorContext mirror) {
+        int own = mirror.config().syncs().groupsEveryMs();
+        return own > 0 ? own : mirror.options().refreshIntervalMs();
+    }
+
+    public ConfigSync configSync() {
+        return configSync;
+    }
+
+    private void syncConfigs() {
+        configs.now(() -> {});
+    }
+
+    /** Intervals or selections may be others now. */
+    public void configured() {
+        if (configSync.defaultsChanged()) {
+            syncConfigs();
+        }
+        configs.soon();
+        groups.soon();
+    }
+
+    public void begin() {
+        configs.begin();
+        synced.load();
+        groups.begin();
+    }
+
+    /** A partition began to mirror: its offsets need not wait for the next interval. */
+    public void mirroring() {
+        groups.soon();
+        configs.soon();
+    }
+
+    /** An operator accepts what is held for these topics. */
+    public void acceptConfigs(Collection<String> topics) {
+        configSync.accept(topics);
+        configs.now(() -> {});
+    }
+
+    /** One whole round of each, with stable group offsets; {@code done} gets what they could not do for these topics. */
+    public void now(Collection<String> topics, Consumer<List<String>> done) {
+        configs.now(() -> {
+            drainsWaiting++;
+            groups.now(() -> {
+                drainsWaiting--;
+                done.accept(problems(topics));
+            });
+        });
+    }
+
+    /** What the last rounds could not do for these topics. */
+    public List<String> problems(Collection<String> topics) {
+        List<String> problems = new ArrayList<>();
+        configSync.problems(topics).forEach(text -> problems.add("configs: " + text));
+        groupSync.problems(topics).forEach(text -> problems.add("groups: " + text));
+        return problems;
+    }
+
+    /** What applications would find different on the destination for this topic. It stays valid after the topic has stopped, for the receipt. */
+    public List<String> differences(String topic) {
+        List<String> differences = new ArrayList<>(configSync.differences(topic));
+        differences.addAll(comparison.differences(List.of(topic), kind -> true));
+        differences.addAll(groupSync.differences(topic));
+        differences.addAll(clamp.differences(topic));
+        return differences;
+    }
+
+    /** Settings of the source that wait for an operator. */
+    public List<String> held() {
+        return configs.report().state().equals(ConfigSync.HELD)
+                ? configs.report().notes()
+                : List.of();
+    }
+
+    public List<MirrorSync> report() {
+        return List.of(groupsReport(), configs.report());
+    }
+
+    private MirrorSync groupsReport() {
+        MirrorSync round = groups.report();
+        List<String> notes = new ArrayList<>(round.notes());
+        List<String> topics = activeTopics().stream().map(LocalTopic::name).toList();
+        if (!topics.isEmpty()) {
+            // While a topic is mirrored, a clamped offset is ordinary lag.
+            comparison
+                    .differences(topics, kind -> kind != GroupDifference.CLAMPED)
+                    .forEach(text -> notes.add("differs: " + text));
+            groupSync.unsynced().forEach(text -> notes.add("differs: " + text));
+        }
+        return new MirrorSync(round.name(), round.state(), round.errorMessage(), round.lastSuccessAgoMs(), notes);
+    }
+
+    public void close() {
+        groups.close();
+        configs.close();
+    }
+}
