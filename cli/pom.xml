@@ -13,6 +13,7 @@
     <dependency><groupId>io.kagami</groupId><artifactId>protocol</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <!-- in the distribution, not in the shell's code: the shell speaks the wire only -->
     <dependency><groupId>io.kagami</groupId><artifactId>broker</artifactId><scope>runtime</scope></dependency>

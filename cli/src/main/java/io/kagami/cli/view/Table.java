@@ -3,7 +3,7 @@ package io.kagami.cli.view;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Rows under headings; columns are as wide as their widest cell, numbers stand to the right. */
+/** Rows under headings; columns are as wide as their widest cell, numbers are right-aligned, and control characters are escaped. */
 public final class Table {
     private static final String GAP = "  ";
 
@@ -20,7 +20,7 @@ public final class Table {
         }
         List<String> row = new ArrayList<>();
         for (Object cell : cells) {
-            row.add(String.valueOf(cell));
+            row.add(TerminalText.escape(String.valueOf(cell)));
         }
         rows.add(row);
         return this;

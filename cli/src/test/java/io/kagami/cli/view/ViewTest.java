@@ -3,6 +3,7 @@ package io.kagami.cli.view;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
@@ -53,6 +54,23 @@ class ViewTest {
                         }""");
         assertThat(Json.known(-1)).isNull();
         assertThat(Json.known(0)).isZero();
+    }
+
+    @Test
+    void jsonRoundTripsEveryCharacterWithoutPrintingControls() {
+        StringBuilder all = new StringBuilder();
+        for (int codePoint = 0; codePoint <= Character.MAX_CODE_POINT; codePoint++) {
+            all.appendCodePoint(codePoint);
+        }
+        String json = Json.write(all);
+        assertThat(json.chars().filter(Character::isISOControl)).isEmpty();
+        assertThat(JsonText.read(json)).isEqualTo(all.toString());
+    }
+
+    @Test
+    void tablesEscapeControlsAndKeepAllOtherText() {
+        String text = "\ud83d\ude00é\\d$1".repeat(2_000);
+        assertThat(new Table("A").row(text + "\t\u009b").lines()).containsExactly("A", text + "\\u0009\\u009b");
     }
 
     @Test
