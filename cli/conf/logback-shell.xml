@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The shell with KAGAMI_DEBUG=1: everything to stderr, so that stdout stays what was asked for. -->
+<!-- CLI logging with KAGAMI_DEBUG=1. Logs go to stderr to keep them out of command output. -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
   <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">

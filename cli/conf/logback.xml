@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The server's log goes to stdout; whoever starts the server decides where that ends. -->
+<!-- Broker logging. Output goes to stdout. -->
 <configuration>
-  <!-- no message of logback itself unless something is wrong with this file -->
+  <!-- Suppress Logback's status messages unless this file is invalid. -->
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
   <appender name="STDOUT" class="ch.qos.logback.core.ConsoleAppender">
     <encoder>

@@ -46,7 +46,13 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description =
-                "Show or change settings of a topic, a broker or a mirror. Changes take effect without a restart.")
+                "Describe or alter the configs of a topic, broker or mirror. Changes take effect without a restart.",
+        customSynopsis = "kagami configs ACTION [OPTIONS]",
+        footer = {
+            "  kagami configs --describe --topic orders --all",
+            "  kagami configs --alter --topic orders --add-config retention.ms=604800000",
+            "  kagami configs --describe --entity-type cluster-mirrors --entity-name prod"
+        })
 final class ConfigsCommand implements Callable<Integer> {
     private static final byte SET = 0;
     private static final byte DELETE = 1;
@@ -73,42 +79,39 @@ final class ConfigsCommand implements Callable<Integer> {
         }
     }
 
-    @ArgGroup(multiplicity = "1", heading = "What to do:%n")
+    @ArgGroup(multiplicity = "1", heading = "%nActions:%n")
     private Action action;
 
     private static final class Action {
-        @Option(names = "--describe", description = "Show what is set, with --all the defaults as well.")
+        @Option(names = "--describe", description = "Show the configs that are set dynamically.")
         boolean describe;
 
-        @Option(names = "--alter", description = "Change settings.")
+        @Option(names = "--alter", description = "Set or delete configs.")
         boolean alter;
     }
 
-    @Option(names = "--entity-type", paramLabel = "TYPE", description = "Of what: ${COMPLETION-CANDIDATES}.")
+    @Option(names = "--entity-type", paramLabel = "TYPE", description = "One of: ${COMPLETION-CANDIDATES}.")
     private Entity entity;
 
-    @Option(
-            names = "--entity-name",
-            paramLabel = "NAME",
-            description = "Name of the topic or mirror, id of the broker.")
+    @Option(names = "--entity-name", paramLabel = "NAME", description = "Topic name, mirror name or broker id.")
     private String name;
 
     @Option(names = "--topic", paramLabel = "NAME", description = "Short for --entity-type topics --entity-name NAME.")
     private String topic;
 
-    @Option(names = "--entity-default", description = "With brokers: what holds for all of them.")
+    @Option(names = "--entity-default", description = "With brokers: the cluster-wide default config.")
     private boolean ofAll;
 
     @Option(
             names = "--add-config",
             paramLabel = "KEY=VALUE,...",
-            description = "With --alter: values to set; one that has commas stands in brackets: k=[a,b].")
+            description = "With --alter: configs to set. Put a value that contains commas in brackets: k=[a,b].")
     private String add;
 
     @Option(
             names = "--add-config-file",
             paramLabel = "FILE",
-            description = "With --alter: a properties file of values to set.")
+            description = "With --alter: a properties file of configs to set.")
     private Path addFile;
 
     @Option(names = "--broker-paths", description = "With --alter of a mirror: " + StoreUpload.OPTION_HELP)
@@ -118,10 +121,10 @@ final class ConfigsCommand implements Callable<Integer> {
             names = "--delete-config",
             paramLabel = "KEY",
             split = ",",
-            description = "With --alter: keys that go back to their default.")
+            description = "With --alter: configs to reset to their defaults.")
     private List<String> delete = new ArrayList<>();
 
-    @Option(names = "--all", description = "With --describe: defaults too.")
+    @Option(names = "--all", description = "With --describe: include static and default configs.")
     private boolean all;
 
     @Option(names = "--json", description = "Print JSON.")
@@ -151,14 +154,14 @@ final class ConfigsCommand implements Callable<Integer> {
         require(entity != null, "--entity-type is missing: topics, brokers or cluster-mirrors");
         require(
                 !brokerPaths || (action.alter && entity == Entity.MIRRORS),
-                "--broker-paths goes with --alter of a mirror");
-        require(name != null || ofAll, "--entity-name is missing: which " + entity.one + "?");
-        require(name == null || !ofAll, "--entity-name and --entity-default exclude each other");
-        require(!ofAll || entity == Entity.BROKERS, "--entity-default goes with --entity-type brokers");
+                "--broker-paths requires --alter of a mirror");
+        require(name != null || ofAll, "--entity-name is missing: specify the " + entity.one);
+        require(name == null || !ofAll, "--entity-name and --entity-default cannot be used together");
+        require(!ofAll || entity == Entity.BROKERS, "--entity-default requires --entity-type brokers");
         boolean changes = add != null || addFile != null || !delete.isEmpty();
-        require(!action.alter || changes, "--alter needs --add-config, --add-config-file or --delete-config");
-        require(action.alter || !changes, "--add-config, --add-config-file and --delete-config go with --alter");
-        require(action.describe || !all, "--all goes with --describe");
+        require(!action.alter || changes, "--alter requires --add-config, --add-config-file or --delete-config");
+        require(action.alter || !changes, "--add-config, --add-config-file and --delete-config require --alter");
+        require(action.describe || !all, "--all requires --describe");
         Map<String, String> wanted = ClientConfig.properties(addFile, screen.err());
         wanted.putAll(pairs(add == null ? "" : add));
         if (entity == Entity.MIRRORS && !brokerPaths) {
@@ -221,7 +224,7 @@ final class ConfigsCommand implements Callable<Integer> {
                     .println(Json.write(
                             shown.stream().map(ConfigsCommand::jsonOf).toList()));
         } else if (shown.isEmpty()) {
-            screen.err().println("Nothing is set for " + named() + "; --all shows the defaults.");
+            screen.err().println("No dynamic configs are set for " + named() + "; --all shows the defaults.");
         } else {
             Table table = new Table("KEY", "VALUE", "FROM");
             shown.forEach(each -> table.row(each.name(), value(each), from(each.configSource())));
@@ -291,7 +294,7 @@ final class ConfigsCommand implements Callable<Integer> {
         delete.forEach(key -> changes.put(key, null));
         MirrorResponse response = wire.mirrors(
                 PrivateApi.ALTER_CLUSTER_MIRROR, new AlterClusterMirrorRequest(name, changes), MirrorResponse.class);
-        wire.check(response.errorCode(), response.errorMessage(), "Cannot change " + named());
+        wire.check(response.errorCode(), response.errorMessage(), "Cannot alter " + named());
         return response.errorMessage();
     }
 
@@ -312,7 +315,7 @@ final class ConfigsCommand implements Callable<Integer> {
                 ask(wire, request, reply -> ((IncrementalAlterConfigsResponseData) reply.body())
                         .responses()
                         .get(0));
-        wire.check(answer.errorCode(), answer.errorMessage(), "Cannot change " + named());
+        wire.check(answer.errorCode(), answer.errorMessage(), "Cannot alter " + named());
         return answer.errorMessage();
     }
 }

@@ -22,14 +22,13 @@ final class ConnectionOptions {
             names = "--bootstrap-server",
             paramLabel = "HOST:PORT",
             split = ",",
-            description =
-                    "Brokers to connect to (default: bootstrap.servers of --command-config, else 127.0.0.1:9092).")
+            description = "Brokers to connect to. Default: the brokers in --command-config, or else 127.0.0.1:9092.")
     private List<String> bootstrapServers;
 
     @Option(
             names = "--command-config",
             paramLabel = "FILE",
-            description = "Kafka client properties: security.protocol, ssl.*, sasl.*, client.id, request.timeout.ms.")
+            description = "Kafka client properties, such as TLS and SASL settings.")
     private Path commandConfig;
 
     @Spec(Spec.Target.MIXEE)
@@ -81,6 +80,6 @@ final class ConnectionOptions {
         } catch (NumberFormatException e) {
             throw new Refused(commandConfig + ": " + key + " is '" + value + "', not a number of milliseconds", e);
         }
-        throw new Refused(commandConfig + ": " + key + " is " + value + "; it must be above 0");
+        throw new Refused(commandConfig + ": " + key + " is " + value + "; it must be greater than 0");
     }
 }

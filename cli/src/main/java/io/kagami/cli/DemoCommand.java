@@ -23,17 +23,18 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Mirror a real Kafka cluster and prove that the copy is the same, byte for byte.",
-            "Starts an Apache Kafka and a Kagami as child processes on 127.0.0.1, fills the first,"
-                    + " mirrors it into the second, compares every batch, and stays up until Ctrl-C."
-        })
+            "Mirror an Apache Kafka cluster and verify the copy byte for byte.",
+            "Starts Apache Kafka and Kagami on 127.0.0.1, produces sample data, mirrors it and "
+                    + "compares every record batch. Both brokers run until you press Ctrl-C."
+        },
+        footer = {"  kagami demo --once", "  kagami demo --source kafka1:9093 --command-config client.properties"})
 final class DemoCommand implements Callable<Integer> {
     private static final int WATCH_EVERY_MS = 500;
 
     @Option(
             names = "--source",
             paramLabel = "HOST:PORT",
-            description = "Mirror this cluster of yours instead; nothing is written to it.")
+            description = "Use your own cluster as the source. The demo only reads from it.")
     private String source;
 
     @Option(
@@ -42,16 +43,16 @@ final class DemoCommand implements Callable<Integer> {
             description = "With --source: Kafka client properties with the TLS and SASL settings of that cluster.")
     private Path commandConfig;
 
-    @Option(names = "--once", description = "End after the check: exit code 0 only if all is identical.")
+    @Option(names = "--once", description = "Exit after the comparison, with code 0 if all partitions are identical.")
     private boolean once;
 
     @Option(
             names = "--dir",
             paramLabel = "DIR",
-            description = "Where data and logs go; new or empty (default: a temporary directory).")
+            description = "New or empty directory for data and logs (default: a temporary directory).")
     private Path dir;
 
-    @Option(names = "--keep", description = "Keep data and logs.")
+    @Option(names = "--keep", description = "Keep data and logs after the demo exits.")
     private boolean keep;
 
     @Spec
@@ -68,7 +69,7 @@ final class DemoCommand implements Callable<Integer> {
         checkSource();
         String home = System.getProperty("kagami.home");
         if (home == null) {
-            throw new DemoFailed("The demo is started by bin/kagami, which knows where the server is");
+            throw new DemoFailed("Cannot locate the Kagami distribution. Start the demo with bin/kagami demo.");
         }
         SourceSecurity security = new SourceSecurity(StoreUpload.inline(
                 ClientConfig.read(commandConfig, screen.err()).values()));
@@ -97,13 +98,13 @@ final class DemoCommand implements Callable<Integer> {
     }
 
     private void stay(Demo demo) {
-        screen.out().println("Both stay up. Ctrl-C ends them.");
+        screen.out().println("Mirroring continues. Press Ctrl-C to stop the demo.");
         screen.out().flush();
         CountDownLatch never = new CountDownLatch(1);
         try {
             while (!never.await(WATCH_EVERY_MS, TimeUnit.MILLISECONDS)) {
                 if (!demo.healthy()) {
-                    throw new DemoFailed("A child has ended by itself; its log is in the demo's directory");
+                    throw new DemoFailed("A broker exited unexpectedly. See its log in the demo's directory.");
                 }
             }
         } catch (InterruptedException e) {
@@ -114,7 +115,7 @@ final class DemoCommand implements Callable<Integer> {
     private void checkSource() {
         if (source == null) {
             if (commandConfig != null) {
-                throw new ParameterException(spec.commandLine(), "--command-config needs --source HOST:PORT");
+                throw new ParameterException(spec.commandLine(), "--command-config requires --source HOST:PORT");
             }
             return;
         }
@@ -140,11 +141,11 @@ final class DemoCommand implements Callable<Integer> {
         }
         if (Files.exists(dir)) {
             if (!Files.isDirectory(dir)) {
-                throw new DemoFailed(dir + " is no directory");
+                throw new DemoFailed(dir + " is not a directory");
             }
             try (Stream<Path> files = Files.list(dir)) {
                 if (files.findAny().isPresent()) {
-                    throw new DemoFailed(dir + " is not empty; name a new directory with --dir");
+                    throw new DemoFailed(dir + " is not empty; specify a new directory with --dir");
                 }
             }
         }
@@ -174,7 +175,7 @@ final class DemoCommand implements Callable<Integer> {
                 }
                 begun = true;
             }
-            screen.out().println("\nStopping Kagami and its source ...");
+            screen.out().println("\nStopping the demo ...");
             screen.out().flush();
             run(true);
         }

@@ -41,7 +41,7 @@ final class DrainProgress {
                 }
             }
         } catch (Refused e) {
-            screen.err().println("Warning: the progress cannot be shown: " + e.getMessage());
+            screen.err().println("Warning: cannot show the drain's progress: " + e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -12,13 +12,13 @@ final class FileReason {
 
     static String of(IOException failure) {
         if (failure instanceof NoSuchFileException) {
-            return "there is no such file or directory";
+            return "no such file or directory";
         }
         if (failure instanceof AccessDeniedException) {
             return "permission denied";
         }
         if (failure instanceof FileAlreadyExistsException) {
-            return "a file is in the way";
+            return "a file with that name already exists";
         }
         if (failure instanceof FileSystemException of && of.getReason() != null) {
             return of.getReason();

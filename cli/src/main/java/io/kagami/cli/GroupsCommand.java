@@ -9,14 +9,17 @@ import io.kagami.cli.wire.Groups.Described;
 import io.kagami.cli.wire.Groups.Listed;
 import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.ClusterMetadata;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -31,23 +34,29 @@ import picocli.CommandLine.Spec;
         name = "groups",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "List consumer groups, or describe what they have committed. Works with any Kafka cluster.")
+        description = "List consumer groups, or show their committed offsets and lag. Works with any Kafka cluster.",
+        customSynopsis = "kagami groups [ACTION] [OPTIONS]",
+        footer = {"  kagami groups --list --bootstrap-server kafka1:9092", "  kagami groups --describe --group billing"
+        })
 final class GroupsCommand implements Callable<Integer> {
-    @ArgGroup(heading = "What to do:%n")
+    @ArgGroup(heading = "%nActions:%n")
     private Action action = new Action();
 
     private static final class Action {
-        @Option(names = "--list", description = "One line for each group (the default).")
+        @Option(names = "--list", description = "List consumer groups (default).")
         boolean list;
 
-        @Option(names = "--describe", description = "One line for each committed partition.")
+        @Option(names = "--describe", description = "Show the committed offset and lag per partition.")
         boolean describe;
     }
 
-    @Option(names = "--group", paramLabel = "NAME", split = ",", description = "Only these groups.")
+    @Option(
+            names = "--group",
+            paramLabel = "NAME",
+            description = "Group ids, comma-separated. A value that is the id of an existing group is not split.")
     private List<String> names = List.of();
 
-    @Option(names = "--all-groups", description = "All groups (the default).")
+    @Option(names = "--all-groups", description = "All groups (default).")
     private boolean allGroups;
 
     @Option(names = "--json", description = "Print JSON.")
@@ -81,10 +90,12 @@ final class GroupsCommand implements Callable<Integer> {
         }
         try (Wire wire = connection.connect(clusters)) {
             Groups groups = new Groups(wire);
-            List<Listed> listed = groups.list().stream()
-                    .filter(group -> names.isEmpty() || names.contains(group.group()))
+            List<Listed> existing = groups.list();
+            List<String> ids = requestedIds(existing);
+            List<Listed> listed = existing.stream()
+                    .filter(group -> ids.isEmpty() || ids.contains(group.group()))
                     .toList();
-            List<String> missing = names.stream()
+            List<String> missing = ids.stream()
                     .filter(name ->
                             listed.stream().noneMatch(group -> group.group().equals(name)))
                     .toList();
@@ -96,10 +107,18 @@ final class GroupsCommand implements Callable<Integer> {
                     list(listed);
                 }
             }
-            missing.forEach(
-                    name -> screen.err().println("kagami: there is no group " + name + " at " + wire.address()));
+            missing.forEach(name ->
+                    screen.err().println("kagami: there is no group " + Printable.of(name) + " at " + wire.address()));
             return missing.isEmpty() ? Shell.DONE : Shell.FAILED;
         }
+    }
+
+    /** A group id may contain commas, so a value is treated as a list only if no group has that id. */
+    private List<String> requestedIds(List<Listed> existing) {
+        Set<String> ids = existing.stream().map(Listed::group).collect(Collectors.toSet());
+        return names.stream()
+                .flatMap(name -> ids.contains(name) ? Stream.of(name) : Stream.of(name.split(",")))
+                .toList();
     }
 
     private void list(List<Listed> groups) {

@@ -10,7 +10,11 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code kagami help [COMMAND...]}. Unlike picocli's own help command it reaches nested commands. */
-@Command(name = "help", mixinStandardHelpOptions = true, description = "Print the help of a command.")
+@Command(
+        name = "help",
+        mixinStandardHelpOptions = true,
+        description = "Show help for a command.",
+        footer = {"  kagami help storage adopt"})
 final class HelpCommand implements Runnable {
     @Parameters(paramLabel = "COMMAND", description = "For example: mirrors, or storage adopt.")
     private List<String> names = List.of();

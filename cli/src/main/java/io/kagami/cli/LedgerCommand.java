@@ -20,15 +20,21 @@ import picocli.CommandLine.Spec;
         name = "ledger",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "Show what could not be mirrored or was cut, oldest first, with where the bytes were saved.")
+        abbreviateSynopsis = true,
+        description = "Show the loss ledger: offset ranges that were truncated or could"
+                + " not be mirrored, and their backup files.",
+        footer = {"  kagami ledger --mirror prod", "  kagami ledger --topics 'orders.*' --json"})
 final class LedgerCommand implements Callable<Integer> {
-    @Option(names = "--mirror", paramLabel = "NAME", description = "Only of this mirror, also when it was deleted.")
+    @Option(
+            names = "--mirror",
+            paramLabel = "NAME",
+            description = "Mirror name, also of a deleted mirror (default: all).")
     private String mirror;
 
     @Option(
             names = "--topics",
             paramLabel = "TOPIC",
-            description = "Names or patterns, separated by commas; all without.")
+            description = "Topic names or regexes, comma-separated (default: all).")
     private List<String> topics = new ArrayList<>();
 
     @Option(names = "--json", description = "Print JSON.")
@@ -62,9 +68,8 @@ final class LedgerCommand implements Callable<Integer> {
             screen.out().println(Json.write(entries));
         } else if (entries.isEmpty()) {
             screen.err()
-                    .println(
-                            "No entries: nothing was cut, and no gap was found. What a stop had not copied yet is in its receipt: kagami"
-                                    + " mirrors --receipt --mirror NAME");
+                    .println("No entries: no truncation or offset gap was recorded. For the lag at "
+                            + "failover, run: kagami mirrors --receipt --mirror NAME");
         } else {
             LedgerRows.entries(entries).lines().forEach(screen.out()::println);
         }

@@ -88,8 +88,8 @@ final class LedgerRows {
     private static String remark(Map<?, ?> partition) {
         List<String> remarks = new ArrayList<>();
         if (silent(partition)) {
-            remarks.add("the source no longer answered: what it got after SOURCE-END was measured, "
-                    + seconds(partition.get("sourceEndAgeMs")) + " s before the stop, is missing and not counted");
+            remarks.add("source unreachable: SOURCE-END was measured " + seconds(partition.get("sourceEndAgeMs"))
+                    + " s before failover; any later records are missing and not counted");
         }
         if (partition.get("remark") != null) {
             remarks.add(text(partition.get("remark")));

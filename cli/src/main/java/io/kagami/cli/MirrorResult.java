@@ -48,7 +48,7 @@ record MirrorResult(Screen screen, String mirror, boolean json, boolean wholeMir
             screen.out()
                     .println(
                             dryRun
-                                    ? "Dry run, nothing was changed. It would have "
+                                    ? "Dry run, nothing was changed. The command would have "
                                             + sentence(did.toLowerCase(Locale.ROOT), done)
                                     : sentence(did, done));
             answer.topics().stream()

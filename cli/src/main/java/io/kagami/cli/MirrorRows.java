@@ -257,7 +257,7 @@ final class MirrorRows {
         return agesMs.getCount() == 0
                 ? Optional.empty()
                 : Optional.of("the lag of " + Numbers.of(agesMs.getCount(), "partition")
-                        + " is not known: their SOURCE-OFFSET was last measured up to "
+                        + " is unknown: SOURCE-OFFSET was last measured up to "
                         + Numbers.seconds(agesMs.getMax()) + " ago");
     }
 

@@ -44,13 +44,20 @@ import picocli.CommandLine.Spec;
         name = "mirrors",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "Create mirrors of other clusters, start and stop their topics, and see how far they are.",
+        description = "Mirror topics from a source cluster, monitor lag and perform failover.",
+        customSynopsis = "kagami mirrors ACTION [OPTIONS]",
         footer = {
-            "",
-            "Examples:",
-            "  kagami mirrors --create --mirror a-to-b --source kafka1:9092",
-            "  kagami mirrors --start --mirror a-to-b --topics all",
-            "  kagami mirrors --describe --watch"
+            "  # Mirror all topics of a cluster and watch the lag",
+            "  kagami mirrors --create --mirror prod --source kafka1:9092",
+            "  kagami mirrors --start --mirror prod --topics all --watch",
+            "  # Planned failover, after stopping the topic's clients",
+            "  kagami mirrors --stop --mirror prod --topics orders --drain --timeout 5m",
+            "  # Failover when the source is down, and its report",
+            "  kagami mirrors --stop --mirror prod --topics all",
+            "  kagami mirrors --receipt --mirror prod",
+            "  # Show why partitions are FAILED, then retry them",
+            "  kagami mirrors --describe --failed",
+            "  kagami mirrors --recover --mirror prod --topics 'orders.*'"
         })
 final class MirrorsCommand implements Callable<Integer> {
     private static final String BOOTSTRAP = "bootstrap.servers";
@@ -59,20 +66,20 @@ final class MirrorsCommand implements Callable<Integer> {
     /** After a drain's timeout, the server may take 30 s for the last sync and 30 s for the stop. */
     private static final Duration STOP_TIME = Duration.ofSeconds(70);
 
-    @ArgGroup(multiplicity = "1", heading = "What to do:%n")
+    @ArgGroup(multiplicity = "1", heading = "%nActions:%n")
     private Action action;
 
     private static final class Action {
         @Option(
                 names = "--create",
-                description = "Create a mirror. With topics.include in its configuration matching topics start by"
-                        + " themselves; else nothing is copied before --start.")
+                description = "Create a mirror of a source cluster. Topics that match topics.include"
+                        + " start automatically; use --start for others.")
         boolean create;
 
         @Option(names = "--start", description = "Start mirroring topics.")
         boolean start;
 
-        @Option(names = "--pause", description = "Pause topics; they stay read-only.")
+        @Option(names = "--pause", description = "Pause mirroring. The topics stay read-only.")
         boolean pause;
 
         @Option(names = "--resume", description = "Resume paused topics.")
@@ -80,10 +87,10 @@ final class MirrorsCommand implements Callable<Integer> {
 
         @Option(
                 names = "--stop",
-                description = "Failover: stop mirroring topics; they become ordinary, writable topics.")
+                description = "Failover: stop mirroring and make the topics writable. Works while the source is down.")
         boolean stop;
 
-        @Option(names = "--recover", description = "Run the failed check of failed partitions again.")
+        @Option(names = "--recover", description = "Retry FAILED partitions.")
         boolean recover;
 
         @Option(names = "--delete", description = "Delete a mirror whose topics are all stopped.")
@@ -92,30 +99,26 @@ final class MirrorsCommand implements Callable<Integer> {
         @Option(names = "--list", description = "List mirrors.")
         boolean list;
 
-        @Option(names = "--describe", description = "Show every mirror partition: offsets, lag, state.")
+        @Option(names = "--describe", description = "Show offsets, lag and state per partition.")
         boolean describe;
 
-        @Option(
-                names = "--receipt",
-                description =
-                        "Show what each topic was when it was last stopped: positions, and how far behind the source.")
+        @Option(names = "--receipt", description = "Show the failover report: mirrored offsets and lag per partition.")
         boolean receipt;
     }
 
-    @Option(names = "--mirror", paramLabel = "NAME", description = "Name of the mirror.")
+    @Option(names = "--mirror", paramLabel = "NAME", description = "Mirror name.")
     private String mirror;
 
     @Option(
             names = "--mirror-config",
             paramLabel = "FILE",
-            description =
-                    "With --create: Kafka client properties for the source, and mirror keys such as topics.include.")
+            description = "With --create: properties file with mirror configs and the source's client settings.")
     private Path mirrorConfig;
 
     @Option(
             names = "--source",
             paramLabel = "HOST:PORT",
-            description = "With --create: the source's bootstrap.servers, in place of a file.")
+            description = "With --create: bootstrap servers of the source cluster.")
     private String source;
 
     @Option(names = "--broker-paths", description = "With --create: " + StoreUpload.OPTION_HELP)
@@ -124,40 +127,43 @@ final class MirrorsCommand implements Callable<Integer> {
     @Option(
             names = "--topics",
             paramLabel = "TOPIC",
-            description = "Names, patterns (RE2) or 'all', separated by commas.")
+            description = "Topic names or RE2 regexes, comma-separated, or 'all'.")
     private List<String> topics = new ArrayList<>();
 
-    @Option(names = "--exclude", paramLabel = "PATTERN", description = "Patterns taken out of --topics again.")
+    @Option(
+            names = "--exclude",
+            paramLabel = "PATTERN",
+            description = "Topic names or regexes to exclude from --topics.")
     private List<String> exclude = new ArrayList<>();
 
     @Option(
             names = "--truncate-local",
-            description = "With --start or --recover: records that are here and not at the source may be cut; they are"
-                    + " kept in salvage files.")
+            description = "With --start or --recover: allow truncating destination records that the source does "
+                    + "not have. They are backed up by default; see 'kagami salvage'.")
     private boolean truncateLocal;
 
     @Option(
             names = "--from-scratch",
-            description = "With --start or --recover: when nothing tells where the logs are common, drop the local"
-                    + " records (they are kept in salvage files) and copy all again.")
+            description = "With --start or --recover: if no common offset is found, truncate "
+                    + "the destination log and replicate it again.")
     private boolean fromScratch;
 
     @Option(
             names = "--recopy",
-            description =
-                    "With --start or --recover: copy all again although the logs agree; what is here goes into salvage"
-                            + " files first.")
+            description = "With --start or --recover: truncate the destination log and "
+                    + "replicate it again, even if it has not diverged.")
     private boolean recopy;
 
     @Option(
             names = "--accept-config",
-            description = "With --recover: take over settings of the source that may remove records here and are held.")
+            description =
+                    "With --recover: apply the source's pending changes to retention or cleanup.policy. May delete data.")
     private boolean acceptConfig;
 
     @Option(
             names = "--drain",
-            description =
-                    "With --stop: a planned move. Waits until the source is idle and confirms that all records, group offsets and configs have arrived.")
+            description = "With --stop: planned failover. Wait for lag 0 and no new records on the "
+                    + "source, sync group offsets and configs, then fail over.")
     private boolean drain;
 
     @Option(
@@ -169,15 +175,18 @@ final class MirrorsCommand implements Callable<Integer> {
 
     @Option(
             names = "--dry-run",
-            description = "With --start, --stop or --delete: list what would happen, and change nothing.")
+            description = "With --start, --stop or --delete: preview the result without changing anything.")
     private boolean dryRun;
 
     @Option(
             names = "--force",
-            description = "With --stop: also topics of which it is not known how they stand to the source.")
+            description =
+                    "With --stop: fail over even if the log has not been checked against the source for divergence.")
     private boolean force;
 
-    @Option(names = "--failed", description = "With --describe: only failed partitions, with attempts and reason.")
+    @Option(
+            names = "--failed",
+            description = "With --describe: show only FAILED partitions, with retry count and error.")
     private boolean failed;
 
     @Option(
@@ -185,7 +194,7 @@ final class MirrorsCommand implements Callable<Integer> {
             paramLabel = "SECONDS",
             arity = "0..1",
             fallbackValue = "1",
-            description = "With --describe or --start: show progress, renewed every SECONDS (1), until Ctrl-C.")
+            description = "With --describe or --start: refresh the progress every SECONDS (default: 1) until Ctrl-C.")
     private Integer watchSeconds;
 
     @Option(names = "--json", description = "Print JSON.")
@@ -237,44 +246,42 @@ final class MirrorsCommand implements Callable<Integer> {
     private void checkUsage() {
         boolean changesTopics = action.start || action.pause || action.resume || action.stop || action.recover;
         boolean changes = changesTopics || action.create || action.delete;
-        require(!changes || mirror != null, "--mirror is missing: which mirror?");
+        require(!changes || mirror != null, "--mirror is missing: specify the mirror name");
         require(mirror == null || !mirror.isBlank(), "--mirror is empty");
-        require(
-                !changesTopics || !topics.isEmpty(),
-                "--topics is missing: name topics or patterns, or say --topics all");
+        require(!changesTopics || !topics.isEmpty(), "--topics is missing: specify topic names, regexes or 'all'");
         require(
                 topics.stream().noneMatch(String::isBlank) && exclude.stream().noneMatch(String::isBlank),
-                "--topics and --exclude need names: an empty one is given");
-        require(action.create || mirrorConfig == null, "--mirror-config goes with --create");
-        require(action.create || !brokerPaths, "--broker-paths goes with --create");
-        require(action.create || source == null, "--source goes with --create");
+                "--topics and --exclude must not contain an empty name");
+        require(action.create || mirrorConfig == null, "--mirror-config requires --create");
+        require(action.create || !brokerPaths, "--broker-paths requires --create");
+        require(action.create || source == null, "--source requires --create");
         require(
                 !action.create || mirrorConfig != null || source != null,
-                "--create needs the source: --source HOST:PORT or --mirror-config FILE");
+                "--create requires --source HOST:PORT or --mirror-config FILE");
         require(
                 changesTopics || action.describe || action.receipt || topics.isEmpty(),
-                "--topics goes with neither --create, --delete nor --list");
-        require(!action.receipt || mirror != null, "--mirror is missing: which mirror?");
-        require(
-                changesTopics || action.describe || action.receipt || exclude.isEmpty(),
-                "--exclude goes with --topics");
+                "--topics cannot be used with --create, --delete or --list");
+        require(!action.receipt || mirror != null, "--mirror is missing: specify the mirror name");
+        require(changesTopics || action.describe || action.receipt || exclude.isEmpty(), "--exclude requires --topics");
         boolean begins = action.start || action.recover;
-        require(begins || !truncateLocal, "--truncate-local goes with --start or --recover");
-        require(begins || !fromScratch, "--from-scratch goes with --start or --recover");
-        require(begins || !recopy, "--recopy goes with --start or --recover");
-        require(action.recover || !acceptConfig, "--accept-config goes with --recover");
-        require(action.stop || !drain, "--drain goes with --stop");
-        require(drain || timeout == null, "--timeout goes with --stop --drain");
+        require(begins || !truncateLocal, "--truncate-local requires --start or --recover");
+        require(begins || !fromScratch, "--from-scratch requires --start or --recover");
+        require(begins || !recopy, "--recopy requires --start or --recover");
+        require(action.recover || !acceptConfig, "--accept-config requires --recover");
+        require(action.stop || !drain, "--drain requires --stop");
+        require(drain || timeout == null, "--timeout requires --stop --drain");
         require(
                 action.start || action.stop || action.delete || !dryRun,
-                "--dry-run goes with --start, --stop or --delete");
-        require(!dryRun || watchSeconds == null, "--dry-run and --watch exclude each other");
-        require(action.stop || !force, "--force goes with --stop");
-        require(!drain || !force, "--drain and --force exclude each other");
-        require(action.describe || !failed, "--failed goes with --describe");
-        require(action.describe || action.start || watchSeconds == null, "--watch goes with --describe or --start");
-        require(watchSeconds == null || watchSeconds > 0, "--watch: " + watchSeconds + " is no number of seconds");
-        require(watchSeconds == null || !json, "--watch and --json exclude each other; poll --json instead");
+                "--dry-run requires --start, --stop or --delete");
+        require(!dryRun || watchSeconds == null, "--dry-run and --watch cannot be used together");
+        require(action.stop || !force, "--force requires --stop");
+        require(!drain || !force, "--drain and --force cannot be used together");
+        require(action.describe || !failed, "--failed requires --describe");
+        require(action.describe || action.start || watchSeconds == null, "--watch requires --describe or --start");
+        require(
+                watchSeconds == null || watchSeconds > 0,
+                "--watch: " + watchSeconds + " is not a positive number of seconds");
+        require(watchSeconds == null || !json, "--watch and --json cannot be used together; poll --json instead");
     }
 
     private void require(boolean condition, String otherwise) {
@@ -316,7 +323,7 @@ final class MirrorsCommand implements Callable<Integer> {
             print(List.of(Json.write(List.copyOf(last.values()))));
         } else if (last.isEmpty()) {
             requireKnown(wire, mirror);
-            screen.err().println("No topic of mirror " + mirror + " has been stopped.");
+            screen.err().println("No failover report: no topic of mirror " + mirror + " has been stopped.");
         } else {
             print(LedgerRows.receipts(last.values()).lines());
             last.forEach((topic, receipt) -> {
@@ -326,8 +333,8 @@ final class MirrorsCommand implements Callable<Integer> {
                 }
             });
             screen.err()
-                    .println("MIRRORED-TO is the end of what came from the source; END-OFFSET counts the markers, too,"
-                            + " that the stop wrote behind it.");
+                    .println("MIRRORED-TO is the offset after the last mirrored record. END-OFFSET also"
+                            + " includes the control records written at failover.");
         }
         return Shell.DONE;
     }
@@ -346,7 +353,8 @@ final class MirrorsCommand implements Callable<Integer> {
             new Ledger(wire).entries(mirror, topic -> true, entry -> known[0] = true);
         }
         if (!known[0]) {
-            throw new Refused("There is no mirror " + mirror + ", and the ledger has nothing of one either.");
+            throw new Refused("There is no mirror " + mirror
+                    + ", and the ledger has no entries for it. List mirrors with: kagami mirrors --list");
         }
     }
 
@@ -373,7 +381,9 @@ final class MirrorsCommand implements Callable<Integer> {
                     .println(
                             failed
                                     ? "No failed partitions."
-                                    : topics.isEmpty() ? "No topics yet." : "No topic matches.");
+                                    : topics.isEmpty()
+                                            ? "No topics are mirrored yet. Add some with --start."
+                                            : "No topic matches.");
         } else {
             print((failed ? MirrorRows.failed(rows) : MirrorRows.describe(rows)).lines());
         }
@@ -427,7 +437,7 @@ final class MirrorsCommand implements Callable<Integer> {
             return result(wire, PrivateApi.STOP_MIRROR_TOPICS, request, "Stopped");
         }
         screen.err()
-                .println("Waiting until everything is copied and the source has not been written to for 5 s; at most "
+                .println("Waiting for lag 0 and 5 s without new records on the source; the timeout is "
                         + drainTimeout().toSeconds() + " s. Ctrl-C does not cancel the drain; --pause does.");
         Supplier<MirrorResponse> stop = () -> changed(wire, PrivateApi.STOP_MIRROR_TOPICS, request);
         MirrorResponse answer = json || !screen.live()
@@ -452,7 +462,8 @@ final class MirrorsCommand implements Callable<Integer> {
             if (topic.desiredState().equals("STOPPED")
                     && topic.partitions().stream()
                             .allMatch(partition -> partition.state().equals("STOPPED"))) {
-                kept.add(new TopicResult(topic.topic(), (short) 0, "would stay, with its records and its receipt"));
+                kept.add(new TopicResult(
+                        topic.topic(), (short) 0, "would be kept, with its records and its failover report"));
             } else {
                 active.add(topic.topic());
             }
@@ -461,7 +472,7 @@ final class MirrorsCommand implements Callable<Integer> {
                 ? new MirrorResponse((short) 0, null, kept, List.of())
                 : new MirrorResponse(
                         MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code(),
-                        "it would not be deleted; stop these topics first: " + String.join(", ", active),
+                        "cannot be deleted; stop these topics first: " + String.join(", ", active),
                         List.of(),
                         List.of());
     }
@@ -493,8 +504,8 @@ final class MirrorsCommand implements Callable<Integer> {
             return wire.mirrors(api, request, MirrorResponse.class);
         } catch (Unanswered e) {
             throw new Refused(
-                    e.getMessage() + " It is not known whether the command was taken. Give it again when the server"
-                            + " answers: what was done already is not done twice.",
+                    e.getMessage() + " The command may or may not have been applied. It is safe to "
+                            + "run it again when the broker is reachable.",
                     e);
         }
     }
@@ -527,13 +538,13 @@ final class MirrorsCommand implements Callable<Integer> {
             require(
                     configs.put(BOOTSTRAP, source) == null,
                     "--source and " + BOOTSTRAP + " in --mirror-config " + mirrorConfig
-                            + " both name the source; give one of them");
+                            + " both specify the source; use only one");
         }
         if (!configs.containsKey(BOOTSTRAP)) {
             // The broker refuses it, and names all other problems of the file as well.
             screen.err()
-                    .println("kagami: " + mirrorConfig + " does not name the source: set " + BOOTSTRAP
-                            + " or give --source");
+                    .println("kagami: " + mirrorConfig + " does not specify the source: set " + BOOTSTRAP
+                            + " or use --source");
         }
         return brokerPaths ? configs : StoreUpload.inline(configs);
     }

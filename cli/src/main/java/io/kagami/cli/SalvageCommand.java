@@ -25,7 +25,11 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "salvage",
         mixinStandardHelpOptions = true,
-        description = "List and read what was kept of records that were cut from a log, and write it to a topic.")
+        description = "List, read and restore backups of truncated records.",
+        footer = {
+            "  kagami salvage list --dir data",
+            "  kagami salvage produce data/salvage/orders-0/FILE --topic recovered --yes"
+        })
 final class SalvageCommand {
     private static final int INFLATED_BYTES_MAX = 256 << 20;
 
@@ -38,13 +42,14 @@ final class SalvageCommand {
     @Command(
             name = "list",
             mixinStandardHelpOptions = true,
-            description = "One line for each file of a log directory; 1 when one of them is damaged.")
+            description = "List backups of truncated records. Exits 1 if one is corrupt.",
+            footer = {"  kagami salvage list --dir data"})
     int list(
             @Option(
                             names = "--dir",
                             required = true,
                             paramLabel = "DIR",
-                            description = "A directory of log.dirs, or its salvage directory.")
+                            description = "The broker's log directory, or its salvage subdirectory.")
                     Path dir,
             @Option(names = "--json", description = "Print JSON.") boolean json) {
         Path salvage = Files.isDirectory(dir.resolve("salvage")) ? dir.resolve("salvage") : dir;
@@ -53,7 +58,7 @@ final class SalvageCommand {
             screen.out()
                     .println(Json.write(summaries.stream().map(Summary::json).toList()));
         } else if (summaries.isEmpty()) {
-            screen.err().println("No salvaged batches in " + salvage + ".");
+            screen.err().println("No backups of truncated records in " + salvage + ".");
         } else {
             Table table = new Table("TOPIC", "PARTITION", "FIRST", "LAST", "BATCHES", "BYTES", "WHOLE", "FILE");
             summaries.forEach(summary -> summary.addTo(table));
@@ -104,7 +109,7 @@ final class SalvageCommand {
                     .sorted()
                     .toList();
         } catch (IOException e) {
-            throw new Refused("Cannot look into " + salvage + ": " + FileReason.of(e), e);
+            throw new Refused("Cannot list " + salvage + ": " + FileReason.of(e), e);
         }
     }
 
@@ -140,17 +145,18 @@ final class SalvageCommand {
     @Command(
             name = "read",
             mixinStandardHelpOptions = true,
-            description = "Print the records of a file. Control batches are left out.")
+            description = "Print the records of a backup file, except control records.",
+            footer = {"  kagami salvage read data/salvage/orders-0/FILE --json"})
     int read(
-            @Parameters(paramLabel = "FILE", description = "One of those that list shows.") Path file,
-            @Option(names = "--base64", description = "Keys, values and header values in base64.") boolean base64,
-            @Option(names = "--json", description = "One JSON object for each record.") boolean json) {
+            @Parameters(paramLabel = "FILE", description = "A backup file shown by 'kagami salvage list'.") Path file,
+            @Option(names = "--base64", description = "Print keys, values and header values in base64.") boolean base64,
+            @Option(names = "--json", description = "Print one JSON object per record.") boolean json) {
         SalvagedBatches.read(file, batch -> {
             if (!batch.control()) {
                 try {
                     batch.forEach(INFLATED_BYTES_MAX, each -> print(each, base64, json));
                 } catch (MalformedRecords e) {
-                    throw new Refused(file + " is damaged: " + e.getMessage(), e);
+                    throw new Refused(file + " is corrupt: " + e.getMessage(), e);
                 }
             }
         });

@@ -35,10 +35,16 @@ import picocli.CommandLine.Spec;
         name = "produce",
         mixinStandardHelpOptions = true,
         sortOptions = false,
+        customSynopsis = "kagami salvage produce FILE... --topic=NAME [OPTIONS]",
         description = {
-            "Write the records of files to a topic of any Kafka cluster, with their keys, values, headers and times.",
-            "Control records and records of transactions that were not committed are left out. Without --yes it only says"
-                    + " what it would do."
+            "Produce the records of backup files to a topic on any Kafka cluster.",
+            "Keys, values, headers and timestamps are preserved. Control records and "
+                    + "records of aborted or open transactions are skipped."
+        },
+        footer = {
+            "  # Preview, then produce",
+            "  kagami salvage produce data/salvage/orders-0/FILE --topic recovered",
+            "  kagami salvage produce data/salvage/orders-0/FILE --topic recovered --yes"
         })
 final class SalvageProduceCommand implements Callable<Integer> {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -48,27 +54,26 @@ final class SalvageProduceCommand implements Callable<Integer> {
     private static final int BATCH_RECORDS_MAX = 10_000;
     private static final int BAR_WIDTH = 30;
 
-    @Parameters(paramLabel = "FILE", arity = "1..*", description = "Those that list shows; written in this order.")
+    @Parameters(paramLabel = "FILE", arity = "1..*", description = "Backup files, produced in the given order.")
     private List<Path> files;
 
-    @Option(names = "--topic", required = true, paramLabel = "NAME", description = "Where to; it must exist.")
+    @Option(names = "--topic", required = true, paramLabel = "NAME", description = "An existing topic to produce to.")
     private String topic;
 
     @Option(
             names = "--partition",
             paramLabel = "N",
-            description =
-                    "Into this partition; else into the one that a file's directory names, where its records were.")
+            description = "Target partition (default: the original partition, taken from the file's directory name).")
     private Integer partition;
 
     @Option(
             names = "--from-offset",
             paramLabel = "OFFSET",
             defaultValue = "0",
-            description = "Leave out records that had lower offsets, to go on where it ended; with one file.")
+            description = "Resume at this offset of the backup. Requires a single FILE.")
     private long fromOffset;
 
-    @Option(names = "--yes", description = "Do it.")
+    @Option(names = "--yes", description = "Produce the records (default: dry run).")
     private boolean yes;
 
     @Option(names = "--json", description = "Print JSON, one object per file.")
@@ -93,7 +98,7 @@ final class SalvageProduceCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (files.size() > 1 && fromOffset > 0) {
-            throw new ParameterException(spec.commandLine(), "--from-offset goes with one file");
+            throw new ParameterException(spec.commandLine(), "--from-offset requires a single file");
         }
         List<Job> jobs = new ArrayList<>();
         for (Path file : files) {
@@ -110,7 +115,7 @@ final class SalvageProduceCommand implements Callable<Integer> {
                 if (yes) {
                     writings.forEach(Writing::run);
                 } else {
-                    screen.err().println("Nothing was written. With --yes it is.");
+                    screen.err().println("Nothing was written. Run again with --yes to produce the records.");
                 }
             } finally {
                 // After a failure, too, a script needs to know how much was written.
@@ -129,7 +134,8 @@ final class SalvageProduceCommand implements Callable<Integer> {
         String number = log.substring(log.lastIndexOf('-') + 1);
         if (!number.matches("\\d{1,9}")) {
             throw new ParameterException(
-                    spec.commandLine(), "The directory of " + file + " names no partition: say --partition N");
+                    spec.commandLine(),
+                    "Cannot derive the partition from the directory of " + file + ": specify --partition N");
         }
         return Integer.parseInt(number);
     }
@@ -144,7 +150,7 @@ final class SalvageProduceCommand implements Callable<Integer> {
         for (Job job : jobs) {
             if (job.partition() >= count) {
                 throw new Refused("Topic " + topic + " has " + Numbers.of(count, "partition") + " at " + wire.address()
-                        + ", so " + job.records().file() + " can't go into number " + job.partition()
+                        + ", so " + job.records().file() + " cannot be produced to partition " + job.partition()
                         + ": choose one with --partition");
             }
         }
@@ -165,7 +171,7 @@ final class SalvageProduceCommand implements Callable<Integer> {
                     .append(records.firstOffset())
                     .append(" to ")
                     .append(records.lastOffset())
-                    .append(", written from ")
+                    .append(", timestamps ")
                     .append(Instant.ofEpochMilli(records.firstMs()))
                     .append(" to ")
                     .append(Instant.ofEpochMilli(records.lastMs()));
@@ -174,9 +180,9 @@ final class SalvageProduceCommand implements Callable<Integer> {
         List<String> left = new ArrayList<>();
         leftOut(left, records.controls(), "control record", "");
         leftOut(left, records.aborted(), "record", " of aborted transactions");
-        leftOut(left, records.unfinished(), "record", " of transactions that do not end in the file");
+        leftOut(left, records.unfinished(), "record", " of open transactions");
         if (!left.isEmpty()) {
-            screen.out().println("  left out: " + String.join(", ", left));
+            screen.out().println("  skipped: " + String.join(", ", left));
         }
     }
 
@@ -223,16 +229,16 @@ final class SalvageProduceCommand implements Callable<Integer> {
             } finally {
                 panel.erase();
             }
-            String where = written == 0
-                    ? ""
-                    : ", offsets " + writer.firstOffset() + " to " + (writer.endOffset() - 1) + " there";
+            String where =
+                    written == 0 ? "" : " at offsets " + writer.firstOffset() + " to " + (writer.endOffset() - 1);
             if (!json) {
                 screen.out().println("Wrote " + Numbers.of(written, "record") + " to " + writer + where + ".");
             }
             if (writer.timesReplaced()) {
                 screen.err()
-                        .println("Warning: " + topic + " gives records the broker's time (message.timestamp.type is"
-                                + " LogAppendTime); their own times are lost there.");
+                        .println(
+                                "Warning: " + topic
+                                        + " has message.timestamp.type=LogAppendTime, so the broker replaced the original timestamps.");
             }
         }
 
@@ -275,15 +281,14 @@ final class SalvageProduceCommand implements Callable<Integer> {
             long next = batch.get(e.index()).offset();
             String culprit = e.culprit() < 0
                     ? ""
-                    : " It is about the record that had offset "
+                    : " The broker rejected the record at backup offset "
                             + batch.get(e.culprit()).offset() + ".";
             String doubt = e.unknown()
-                    ? " Records from there on may have been written all the same: look at the end of " + writer
-                            + " first."
+                    ? " Later records may have been written too: check the end of " + writer + " first."
                     : "";
             return new Refused(
                     e.getMessage() + "." + culprit + " " + Numbers.of(written, "record") + " of "
-                            + job.records().file() + " were written; go on with --from-offset " + next + "." + doubt,
+                            + job.records().file() + " were written; resume with --from-offset " + next + "." + doubt,
                     e);
         }
     }

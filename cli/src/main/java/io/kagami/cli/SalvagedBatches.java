@@ -39,7 +39,7 @@ final class SalvagedBatches {
                 return (int) length;
             }
         }
-        throw new Refused(file + " is torn: there is no whole batch at byte " + at + " of " + size);
+        throw new Refused(file + " is incomplete: partial batch at byte " + at + " of " + size);
     }
 
     private static BatchView batch(ByteBuffer bytes, Path file, long at) {
@@ -49,16 +49,16 @@ final class SalvagedBatches {
                 return found.get(0);
             }
         } catch (MalformedRecords e) {
-            throw new Refused(file + " is damaged at byte " + at + ": " + e.getMessage(), e);
+            throw new Refused(file + " is corrupt at byte " + at + ": " + e.getMessage(), e);
         }
-        throw new Refused(file + " is damaged at byte " + at + ": the checksum does not fit the batch");
+        throw new Refused(file + " is corrupt at byte " + at + ": batch checksum mismatch");
     }
 
     private static ByteBuffer bytes(FileChannel in, long at, int count) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(count);
         while (bytes.hasRemaining()) {
             if (in.read(bytes, at + bytes.position()) < 0) {
-                throw new IOException("the file became shorter while it was read");
+                throw new IOException("the file was truncated while being read");
             }
         }
         return bytes.flip();

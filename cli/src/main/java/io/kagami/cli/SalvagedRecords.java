@@ -100,7 +100,7 @@ final class SalvagedRecords {
         try {
             batch.forEach(INFLATED_BYTES_MAX, consumer);
         } catch (MalformedRecords e) {
-            throw new Refused(file + " is damaged: " + e.getMessage(), e);
+            throw new Refused(file + " is corrupt: " + e.getMessage(), e);
         }
     }
 

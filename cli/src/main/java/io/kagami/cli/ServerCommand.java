@@ -15,18 +15,25 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         description = {
             "Run a broker until SIGTERM.",
-            "The distribution has a commented configuration in conf/kagami.properties.",
-            "KAGAMI_HEAP_OPTS and KAGAMI_JVM_OPTS set its JVM up."
+            "A sample configuration is in conf/kagami.properties.",
+            "Set JVM options with KAGAMI_HEAP_OPTS and KAGAMI_JVM_OPTS."
+        },
+        footer = {
+            "  kagami server conf/kagami.properties",
+            "  kagami server --config=conf/kagami.properties --override log.dirs=/srv/kagami"
         })
 @SuppressWarnings("UnusedVariable") // the fields define the help text
 final class ServerCommand implements Runnable {
-    @Parameters(paramLabel = "FILE", arity = "0..1", description = "Properties file; Kafka's keys where they exist.")
+    @Parameters(paramLabel = "FILE", arity = "0..1", description = "Broker properties file.")
     private Path file;
 
-    @Option(names = "--config", paramLabel = "FILE", description = "The same as FILE.")
+    @Option(names = "--config", paramLabel = "FILE", description = "Alternative to the FILE argument.")
     private Path config;
 
-    @Option(names = "--override", paramLabel = "KEY=VALUE", description = "Override a key of the file. Repeatable.")
+    @Option(
+            names = "--override",
+            paramLabel = "KEY=VALUE",
+            description = "Override a config from the file. Repeatable.")
     private List<String> overrides;
 
     @Spec
@@ -38,7 +45,7 @@ final class ServerCommand implements Runnable {
                 spec.commandLine(),
                 file == null && config == null
                         ? "Missing configuration file: pass FILE or --config=FILE"
-                        : "The server is started by the script: bin/kagami server --config "
-                                + (file == null ? config : file) + ", with 'server' first");
+                        : "Start the broker with the launcher: bin/kagami server --config "
+                                + (file == null ? config : file) + " ('server' must be the first argument)");
     }
 }

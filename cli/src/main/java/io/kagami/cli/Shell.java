@@ -2,7 +2,9 @@ package io.kagami.cli;
 
 import io.kagami.cli.demo.DemoFailed;
 import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.TerminalText;
 import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.Causes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Properties;
@@ -14,14 +16,20 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code kagami}: the list of commands, and what they end with: 0 done, 1 refused or failed, 2 wrong usage. */
+/** The root command, {@code kagami}. Registers the subcommands and maps their failures to exit codes. */
 @Command(
         name = "kagami",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND",
         description = "A standalone Kafka-wire-compatible mirroring broker.",
-        commandListHeading = "%nCommands:%n",
-        footer = {"", "Exit codes: 0 done, 1 refused or failed (the reason is on stderr), 2 wrong usage."})
+        footer = {
+            "  kagami demo --once",
+            "  kagami server conf/kagami.properties",
+            "  kagami mirrors --create --mirror prod --source kafka1:9092",
+            "  kagami help mirrors",
+            "",
+            "Exit codes: 0 success, 1 failure (details on stderr), 2 usage error."
+        })
 public final class Shell implements Runnable {
     static final int DONE = 0;
     static final int FAILED = 1;
@@ -32,7 +40,7 @@ public final class Shell implements Runnable {
 
     @Override
     public void run() {
-        throw new ParameterException(spec.commandLine(), "What shall be done? Name a command.");
+        throw new ParameterException(spec.commandLine(), "Missing command.");
     }
 
     /** Entry of bin/kagami for everything but the server itself. */
@@ -59,6 +67,7 @@ public final class Shell implements Runnable {
                 .addSubcommand(new HelpCommand())
                 .addSubcommand(new VersionCommand());
         provideVersion(line);
+        HelpLayout.apply(line);
         line.setOut(screen.out());
         line.setErr(screen.err());
         line.setColorScheme(CommandLine.Help.defaultColorScheme(
@@ -66,7 +75,7 @@ public final class Shell implements Runnable {
         line.setUsageHelpAutoWidth(false);
         line.setExecutionExceptionHandler((failure, command, parsed) -> {
             screen.out().flush();
-            screen.err().println("kagami: " + reason(failure));
+            screen.err().println("kagami: " + TerminalText.escapeLines(reason(Causes.of(failure))));
             return FAILED;
         });
         line.setParameterExceptionHandler((wrong, args) -> {
@@ -91,14 +100,14 @@ public final class Shell implements Runnable {
         command.getSubcommands().values().forEach(Shell::provideVersion);
     }
 
-    private static String reason(Exception failure) {
+    private static String reason(Throwable failure) {
         if (failure instanceof Refused || failure instanceof DemoFailed) {
             return failure.getMessage();
         }
         String text = failure.getMessage() == null ? failure.toString() : failure.getMessage();
         StackTraceElement[] at = failure.getStackTrace();
         return text + " (" + failure.getClass().getSimpleName() + (at.length == 0 ? "" : " at " + at[0])
-                + "); this is a fault of the shell itself, please report it";
+                + "); this is a bug in the Kagami CLI, please report it";
     }
 
     /** Reads the version that the build wrote down. */

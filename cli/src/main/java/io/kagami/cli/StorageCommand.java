@@ -14,14 +14,15 @@ import picocli.CommandLine.Spec;
         name = "storage",
         mixinStandardHelpOptions = true,
         subcommands = StorageCommand.Adopt.class,
-        description = "Work on the data directories of a broker that is stopped.")
+        description = "Manage the log directories of a stopped broker.",
+        footer = {"  kagami storage adopt /var/lib/kafka --config kagami.properties"})
 final class StorageCommand implements Runnable {
     @Spec
     private CommandSpec spec;
 
     @Override
     public void run() {
-        throw new ParameterException(spec.commandLine(), "What shall be done? Name a command.");
+        throw new ParameterException(spec.commandLine(), "Missing command.");
     }
 
     /** The help entry of {@code kagami storage adopt}. */
@@ -30,25 +31,29 @@ final class StorageCommand implements Runnable {
             mixinStandardHelpOptions = true,
             sortOptions = false,
             description = {
-                "Take over the log directories of a stopped Apache Kafka (4.x, KRaft) or of another Kagami: topics with their"
-                        + " ids, configs, partitions, offsets and bytes, and the offsets that groups have committed.",
-                "Without --yes it prints what it would do, what it refuses and why, and changes nothing. The server must not run"
-                        + " meanwhile. After a crash the same command goes on where it ended.",
-                "Files are copied, so that the other broker can be started again; --move takes them themselves, in no time."
-                        + " When DIR is the data directory of this Kagami, they stay where they are."
+                "Import the log directories of a stopped Apache Kafka (4.x, KRaft) or Kagami broker.",
+                "Topic ids, configs, records, offsets and committed group offsets are preserved. Both brokers must"
+                        + " be stopped. To resume an interrupted import, run the same command again.",
+                "Files are copied by default, so the old broker remains usable. If DIR is the new"
+                        + " broker's own log directory, they are imported in place."
+            },
+            footer = {
+                "  # Preview the import, then run it",
+                "  kagami storage adopt /var/lib/kafka --config kagami.properties",
+                "  kagami storage adopt /var/lib/kafka --config kagami.properties --yes"
             })
     @SuppressWarnings("UnusedVariable") // the fields are there for the help text
     static final class Adopt implements Runnable {
         @Parameters(
                 paramLabel = "DIR",
                 arity = "1..*",
-                description = "Log directories of the other broker (its log.dirs).")
+                description = "Log directories of the old broker (its log.dirs).")
         private List<Path> directories;
 
         @Option(
                 names = "--config",
                 paramLabel = "FILE",
-                description = "Configuration of the server that takes them over.",
+                description = "Properties file of the new Kagami broker.",
                 required = true)
         private Path config;
 
@@ -56,20 +61,19 @@ final class StorageCommand implements Runnable {
                 names = "--old-config",
                 paramLabel = "FILE",
                 description =
-                        "Configuration file of the other broker: its defaults are kept where they differ from ours.")
+                        "Properties file of the old broker. Topic defaults that differ are kept as topic configs.")
         private Path oldConfig;
 
         @Option(
                 names = "--metadata",
                 paramLabel = "DIR",
-                description =
-                        "Directory of the other broker's metadata log, when it is none of those (its metadata.log.dir).")
+                description = "The old broker's metadata.log.dir, if it is not one of its log directories.")
         private Path metadata;
 
         @Option(names = "--move", description = "Move the files instead of copying them; same file system only.")
         private boolean move;
 
-        @Option(names = "--yes", description = "Do it, not only say it.")
+        @Option(names = "--yes", description = "Perform the import (default: dry run).")
         private boolean yes;
 
         @Spec
@@ -79,7 +83,8 @@ final class StorageCommand implements Runnable {
         public void run() {
             throw new ParameterException(
                     spec.commandLine(),
-                    "It is started by the script: bin/kagami storage adopt ..., with 'storage' first");
+                    "Run the import with the launcher: bin/kagami storage adopt ..."
+                            + " ('storage' must be the first argument)");
         }
     }
 }

@@ -15,7 +15,8 @@ import java.util.TreeMap;
 /** Embeds the operator's key store and trust store in a mirror configuration, so that the broker does not need the files. */
 public final class StoreUpload {
     static final String OPTION_HELP =
-            "ssl.truststore.location and ssl.keystore.location are files on the broker, below mirror.allowed.paths. By default they are read on this machine and uploaded.";
+            "read the trust store and key store on the broker, from a directory that is listed in"
+                    + " mirror.allowed.paths. By default, local files are uploaded.";
 
     private StoreUpload() {}
 
@@ -36,8 +37,8 @@ public final class StoreUpload {
         try (InputStream in = Files.newInputStream(Path.of(location))) {
             byte[] content = in.readNBytes(SecurityKeys.STORE_BYTES_MAX + 1);
             if (content.length > SecurityKeys.STORE_BYTES_MAX) {
-                throw new Refused(
-                        key + ": " + Printable.of(location) + " is larger than 1 MiB; check that it is a store");
+                throw new Refused(key + ": " + Printable.of(location)
+                        + " is larger than 1 MiB; check that it is a key store or trust store");
             }
             return SecurityKeys.EMBEDDED + Base64.getEncoder().encodeToString(content);
         } catch (IOException e) {

@@ -19,6 +19,6 @@ final class TimeoutConverter implements ITypeConverter<Duration> {
                 return timeout;
             }
         }
-        throw new TypeConversionException("give 1 second to 24 hours, such as 90, 90s, 5m or 2h");
+        throw new TypeConversionException("expected 1 second to 24 hours, such as 90, 90s, 5m or 2h");
     }
 }

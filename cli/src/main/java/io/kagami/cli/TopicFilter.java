@@ -33,7 +33,7 @@ final class TopicFilter {
             return PLAIN_NAME.matcher(word).matches() ? Pattern.compile(word, Pattern.LITERAL) : Pattern.compile(word);
         } catch (PatternSyntaxException e) {
             throw new ParameterException(
-                    spec.commandLine(), "\"" + word + "\" is no pattern: " + e.getDescription(), e);
+                    spec.commandLine(), "\"" + word + "\" is not a valid regex: " + e.getDescription(), e);
         }
     }
 }

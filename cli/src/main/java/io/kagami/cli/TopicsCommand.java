@@ -32,20 +32,26 @@ import picocli.CommandLine.Option;
         name = "topics",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "List topics, or describe their partitions. Works with any Kafka cluster.")
+        description = "List topics, or describe their partitions. Works with any Kafka cluster.",
+        customSynopsis = "kagami topics [ACTION] [OPTIONS]",
+        footer = {"  kagami topics --list --bootstrap-server kafka1:9092", "  kagami topics --describe --topic orders"})
 final class TopicsCommand implements Callable<Integer> {
-    @ArgGroup(heading = "What to do:%n")
+    @ArgGroup(heading = "%nActions:%n")
     private Action action = new Action();
 
     private static final class Action {
-        @Option(names = "--list", description = "One line for each topic (the default).")
+        @Option(names = "--list", description = "List topics (default).")
         boolean list;
 
-        @Option(names = "--describe", description = "One line for each partition.")
+        @Option(names = "--describe", description = "Show the leader, offsets, size and mirror state per partition.")
         boolean describe;
     }
 
-    @Option(names = "--topic", paramLabel = "NAME", split = ",", description = "Only these topics.")
+    @Option(
+            names = "--topic",
+            paramLabel = "NAME",
+            split = ",",
+            description = "Topic names, comma-separated (default: all).")
     private List<String> names = List.of();
 
     @Option(names = "--json", description = "Print JSON.")

@@ -51,7 +51,7 @@ final class Watch {
                 if (first) {
                     throw e;
                 }
-                lines.add(e.getMessage() + "; trying again");
+                lines.add(e.getMessage() + "; retrying");
             }
             first = false;
             if (screen.live()) {

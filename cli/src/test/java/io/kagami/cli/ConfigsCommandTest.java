@@ -89,7 +89,7 @@ class ConfigsCommandTest {
         assertThat(shell.out()).contains("\n  topics.exclude matches running topics, which are paused: a\n");
         answerAlter(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror 'm'.");
         assertThat(shell.run(line.split(" "))).isEqualTo(1);
-        assertThat(shell.err()).contains("Cannot change mirror m", "There is no mirror", "UNKNOWN_CLUSTER_MIRROR");
+        assertThat(shell.err()).contains("Cannot alter mirror m", "There is no mirror", "UNKNOWN_CLUSTER_MIRROR");
     }
 
     @Test

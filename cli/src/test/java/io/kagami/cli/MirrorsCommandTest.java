@@ -268,7 +268,7 @@ class MirrorsCommandTest {
                 new MirrorResponse((short) 0, null, List.of(new TopicResult("orders", (short) 0, "equal")), List.of()));
         assertThat(shell.run("mirrors", "--stop", "--mirror", "a-to-b", "--topics", "orders", "--drain"))
                 .isZero();
-        assertThat(shell.err()).startsWith("Waiting until everything is copied and the source has not been written to");
+        assertThat(shell.err()).startsWith("Waiting for lag 0 and 5 s without new records on the source");
         if (!terminal) {
             assertThat(shell.patience)
                     .as("30 s of draining, 30 s of stopping and a sync")
@@ -284,7 +284,7 @@ class MirrorsCommandTest {
             assertThat(shell.run("mirrors", action, "--mirror", "m", "--topics", ""))
                     .as(action)
                     .isEqualTo(2);
-            assertThat(shell.err()).contains("an empty one is given");
+            assertThat(shell.err()).contains("must not contain an empty name");
         }
         assertThat(shell.cluster.asked).isEmpty();
     }
@@ -311,7 +311,7 @@ class MirrorsCommandTest {
             List<String> words = new ArrayList<>(command);
             words.addAll(List.of("--topics", "a[b"));
             assertThat(shell.run(words.toArray(String[]::new))).isEqualTo(2);
-            assertThat(shell.err().lines().filter(line -> line.contains("\"a[b\" is no pattern: ")))
+            assertThat(shell.err().lines().filter(line -> line.contains("\"a[b\" is not a valid regex: ")))
                     .hasSize(1);
         }
     }
@@ -328,9 +328,9 @@ class MirrorsCommandTest {
         shell.cluster.dies = true;
         assertThat(shell.run("mirrors", "--stop", "--mirror", "m", "--topics", "all"))
                 .isEqualTo(1);
-        assertThat(shell.err()).contains("closed by the peer.", "not known whether the command was taken", "again");
+        assertThat(shell.err()).contains("closed by the peer.", "may or may not have been applied", "again");
         assertThat(shell.run("mirrors", "--list")).isEqualTo(1);
-        assertThat(shell.err()).doesNotContain("not known whether");
+        assertThat(shell.err()).doesNotContain("may or may not");
     }
 
     @Test
@@ -577,6 +577,25 @@ class MirrorsCommandTest {
                         """);
         assertThat(shell.run("mirrors", "--describe", "--json")).isZero();
         assertThat(shell.out()).contains("\"losses\"", "\"RETENTION_GAP\": 2");
+    }
+
+    @Test
+    void theFailoverReportExplainsColumnsByTheirNames() {
+        String receipt = "{\"topic\":\"t\",\"partitions\":[{\"partition\":0}]}";
+        shell.cluster.answers.put(
+                PrivateApi.READ_MIRROR_LEDGER, new ReadMirrorLedgerResponse((short) 0, null, List.of(receipt), -1));
+        assertThat(shell.run("mirrors", "--receipt", "--mirror", "m")).isZero();
+        assertThat(shell.out()).contains("MIRRORED-TO", "END-OFFSET");
+        assertThat(shell.err()).contains("MIRRORED-TO", "END-OFFSET");
+    }
+
+    @Test
+    void controlCharactersInABrokerErrorAreEscaped() {
+        shell.cluster.answers.put(
+                PrivateApi.LIST_CLUSTER_MIRRORS,
+                new ListClusterMirrorsResponse((short) 31, "red\u001b[31m", List.of()));
+        assertThat(shell.run("mirrors", "--list")).isEqualTo(1);
+        assertThat(shell.err()).contains("red\\u001b[31m").doesNotContain("\u001b");
     }
 
     private void describe() {

@@ -38,7 +38,7 @@ class RowsTest {
                 .contains("m t 0 9 9 ? MIRRORING", "m t 1 9 9 - STOPPED");
         assertThat(MirrorRows.remarks(mirror))
                 .containsExactly(
-                        "the lag of 1 partition is not known: their SOURCE-OFFSET was last measured up to 118.7 s ago");
+                        "the lag of 1 partition is unknown: SOURCE-OFFSET was last measured up to 118.7 s ago");
     }
 
     @Test
@@ -56,9 +56,8 @@ class RowsTest {
         Map<String, Object> receipt =
                 Map.of("stoppedAtMs", 0L, "mirror", "m", "topic", "t", "partitions", List.of(partition));
         assertThat(lines(LedgerRows.receipts(List.of(receipt))))
-                .contains(
-                        "1970-01-01T00:00:00Z m t 0 90 91 100 10+ 0+ 60.0 0 the source no longer answered: what it got after"
-                                + " SOURCE-END was measured, 2.5 s before the stop, is missing and not counted");
+                .contains("1970-01-01T00:00:00Z m t 0 90 91 100 10+ 0+ 60.0 0 source unreachable: SOURCE-END was "
+                        + "measured 2.5 s before failover; any later records are missing and not counted");
         partition.put("sourceSilent", false);
         assertThat(lines(LedgerRows.receipts(List.of(receipt))))
                 .contains("1970-01-01T00:00:00Z m t 0 90 91 100 10 0 60.0 0 -");

@@ -68,7 +68,7 @@ class SalvageCommandTest {
         Files.write(file, Arrays.copyOf(all, all.length - 1));
         assertThat(shell.run("salvage", "list", "--dir", dir.toString())).isEqualTo(1);
         assertThat(shell.out()).contains("NO");
-        assertThat(shell.err()).contains("is torn");
+        assertThat(shell.err()).contains("is incomplete");
         all[65] ^= 1;
         Files.write(file, all);
         assertThat(shell.run("salvage", "read", file.toString())).isEqualTo(1);

@@ -88,8 +88,7 @@ class SalvageProduceCommandTest {
         assertThat(shell.out())
                 .contains("5 records for t-1", "offsets 10 to 19", "1970-01-01T00:00:01.010Z")
                 .contains(
-                        "left out: 4 control records, 2 records of aborted transactions, 1 record of transactions that"
-                                + " do not end in the file");
+                        "skipped: 4 control records, 2 records of aborted transactions, 1 record of open transactions");
         assertThat(shell.err()).contains("Nothing was written");
     }
 
@@ -103,7 +102,7 @@ class SalvageProduceCommandTest {
                         "1 1015 null=committed later",
                         "1 1018 null=a",
                         "1 1018 null=b");
-        assertThat(shell.out()).contains("Wrote 5 records to t-1, offsets 0 to 4 there.");
+        assertThat(shell.out()).contains("Wrote 5 records to t-1 at offsets 0 to 4.");
         assertThat(shell.err()).isEmpty();
         assertThat(produce("--yes", "--partition", "0", "--from-offset", "18")).isZero();
         assertThat(partitions.stored).hasSize(7).last().isEqualTo("0 1018 null=b");
@@ -138,7 +137,7 @@ class SalvageProduceCommandTest {
         partitions.recordsMax = 0;
         assertThat(produce("--yes")).isEqualTo(1);
         assertThat(shell.err())
-                .contains("MESSAGE_TOO_LARGE", "the record that had offset 10", "go on with --from-offset 10");
+                .contains("MESSAGE_TOO_LARGE", "the record at backup offset 10", "resume with --from-offset 10");
     }
 
     @Test
@@ -155,9 +154,10 @@ class SalvageProduceCommandTest {
         assertThat(produce("--yes")).isEqualTo(1);
         assertThat(partitions.stored).hasSize(3);
         assertThat(shell.err())
-                .contains("t-1 refused it: One or more records have been rejected (INVALID_RECORD): it has no key.")
-                .contains("the record that had offset 19. 3 records of " + file)
-                .contains("go on with --from-offset 18.")
+                .contains(
+                        "t-1 rejected the batch: One or more records have been rejected (INVALID_RECORD): it has no key.")
+                .contains("the record at backup offset 19. 3 records of " + file)
+                .contains("resume with --from-offset 18.")
                 .doesNotContain("may have been");
     }
 
@@ -176,7 +176,7 @@ class SalvageProduceCommandTest {
         byte[] torn = java.util.Arrays.copyOf(bytes.toByteArray(), bytes.size() - 3);
         Files.write(file, torn);
         assertThat(produce("--yes")).isEqualTo(1);
-        assertThat(shell.err()).contains("is torn");
+        assertThat(shell.err()).contains("is incomplete");
         assertThat(partitions.stored).isEmpty();
     }
 }

@@ -89,7 +89,7 @@ class ScriptTest {
     @MethodSource("javaHomes")
     void aConnectionIsTriedWithoutAnyWarning(Path javaHome) throws Exception {
         Ran ran = run(javaHome, home.resolve("bin/kagami"), "topics", "--bootstrap-server", "127.0.0.1:1");
-        assertThat(ran.err().lines()).singleElement().asString().startsWith("kagami: No answer");
+        assertThat(ran.err().lines()).singleElement().asString().startsWith("kagami: No response");
         assertThat(ran.code()).isEqualTo(1);
     }
 
@@ -139,7 +139,7 @@ class ScriptTest {
         Files.writeString(dir.resolve("old/release"), "JAVA_VERSION=\"11.0.2\"\n");
         Ran ran = run(dir.resolve("old"), home.resolve("bin/kagami"), "--version");
         assertThat(ran.code()).isEqualTo(1);
-        assertThat(ran.err()).contains("Java 17 or later is needed", "Java 11");
+        assertThat(ran.err()).contains("Java 17 or later is required", "Java 11");
         assertThat(run(dir.resolve("none"), home.resolve("bin/kagami"), "--version")
                         .err())
                 .contains("JAVA_HOME is", "no bin/java");

@@ -91,7 +91,7 @@ final class ChildJvm implements AutoCloseable {
     void kill() {
         process.destroyForcibly();
         if (!await(30_000)) {
-            throw new DemoFailed(name + " (pid " + process.pid() + ") does not end even on SIGKILL");
+            throw new DemoFailed(name + " (pid " + process.pid() + ") did not exit after SIGKILL");
         }
         KafkaJars.unhook(hook);
     }
@@ -100,7 +100,7 @@ final class ChildJvm implements AutoCloseable {
     int exitCode(long timeoutMs) {
         if (!await(timeoutMs)) {
             kill();
-            throw new DemoFailed(name + " did not end within " + timeoutMs / 1000 + " s and was killed; see " + log);
+            throw new DemoFailed(name + " did not exit within " + timeoutMs / 1000 + " s and was killed; see " + log);
         }
         KafkaJars.unhook(hook);
         return process.exitValue();

@@ -87,8 +87,8 @@ public final class Demo implements AutoCloseable {
             }
             List<String> topics = topics(source);
             if (topics.isEmpty()) {
-                steps.print(
-                        "  The source " + source + " has no topics to mirror yet; new ones are found while this runs.");
+                steps.print("  The source " + source
+                        + " has no topics to mirror yet; new topics are mirrored automatically.");
             }
             startKagami();
             mirror(source, topics);
@@ -96,8 +96,10 @@ public final class Demo implements AutoCloseable {
             steps.print("");
             steps.print(
                     identical
-                            ? "Every batch is identical on both sides. " + steps.elapsed() + " in all."
-                            : screen.red("The sides differ.") + " " + steps.elapsed() + " in all.");
+                            ? "Every record batch is identical on source and destination. Total time: "
+                                    + steps.elapsed() + "."
+                            : screen.red("The destination differs from the source.") + " Total time: " + steps.elapsed()
+                                    + ".");
             if (plan.stays()) {
                 whatNext(source);
             }
@@ -108,24 +110,24 @@ public final class Demo implements AutoCloseable {
     }
 
     private String startSource() {
-        steps.begin("finding the jars of Apache Kafka " + SOURCE_VERSION);
+        steps.begin("Resolving the jars of Apache Kafka " + SOURCE_VERSION);
         List<String> said = new ArrayList<>();
         KafkaJars.classPath(SOURCE_VERSION, line -> {
             said.add(line);
             steps.show(List.of(line));
         });
         if (!said.isEmpty()) {
-            steps.done("the jars of Apache Kafka " + SOURCE_VERSION + " are here");
+            steps.done("Resolved the jars of Apache Kafka " + SOURCE_VERSION);
         }
-        steps.begin("starting Apache Kafka " + SOURCE_VERSION + " as the source");
+        steps.begin("Starting Apache Kafka " + SOURCE_VERSION + " as the source");
         kafka = ForkedKafka.start(
                 new ForkedKafka.Options(SOURCE_VERSION, 1, plan.dir().resolve("source"), SOURCE_PROPS, "512m"));
-        steps.done("Apache Kafka " + SOURCE_VERSION + " runs at " + kafka.bootstrap());
+        steps.done("Started the source, Apache Kafka " + SOURCE_VERSION + ", at " + kafka.bootstrap());
         return kafka.bootstrap();
     }
 
     private void fillSource(String source) {
-        steps.begin("filling it: a shop with " + SampleData.topics().size() + " topics");
+        steps.begin("Producing sample data to " + SampleData.topics().size() + " topics");
         Map<String, Double> done = new LinkedHashMap<>();
         SampleData.topics().forEach(topic -> done.put(topic, 0.0));
         try (Wire wire = connect(source)) {
@@ -135,8 +137,7 @@ public final class Demo implements AutoCloseable {
                     })
                     .write();
         }
-        steps.done(
-                "filled it: all codecs, headers, tombstones, transactions, a compacted topic with gaps, group commits");
+        steps.done("Produced sample data: all codecs, transactions, tombstones, a compacted topic");
     }
 
     private List<String> bars(Map<String, Double> done) {
@@ -147,10 +148,10 @@ public final class Demo implements AutoCloseable {
     }
 
     private void startKagami() {
-        steps.begin("starting Kagami");
+        steps.begin("Starting Kagami as the destination");
         kagami = KagamiChild.start(
                 plan.home(), plan.dir().resolve("kagami"), plan.security().brokerConfig());
-        steps.done("Kagami runs at " + kagami.bootstrap());
+        steps.done("Started the destination, Kagami, at " + kagami.bootstrap());
     }
 
     /** What a mirror of everything takes: not the internal topics, nor those that begin with two underscores. */
@@ -166,7 +167,7 @@ public final class Demo implements AutoCloseable {
     }
 
     private void mirror(String source, List<String> topics) {
-        steps.begin("mirroring " + Numbers.of(topics.size(), "topic"));
+        steps.begin("Mirroring " + Numbers.of(topics.size(), "topic"));
         try (Wire wire = connect(kagami.bootstrap())) {
             MirrorRun run = new MirrorRun(wire, MIRROR, screen, steps);
             run.start(source, plan.security());
@@ -175,12 +176,12 @@ public final class Demo implements AutoCloseable {
                 run.untilCaughtUp(topics.size(), partitions);
             } catch (Refused | DemoFailed e) {
                 throw new DemoFailed(
-                        e.getMessage() + "\nThe end of Kagami's log " + kagami.log() + ":\n"
+                        e.getMessage() + "\nLast lines of Kagami's log " + kagami.log() + ":\n"
                                 + ChildJvm.tail(kagami.log(), 15),
                         e);
             }
-            steps.done("mirrored " + Numbers.of(topics.size(), "topic") + ", " + Numbers.of(partitions, "partition")
-                    + ", " + Numbers.bytes(run.bytes()) + ": lag 0 everywhere");
+            steps.done("Mirrored " + Numbers.of(topics.size(), "topic") + ", " + Numbers.of(partitions, "partition")
+                    + ", " + Numbers.bytes(run.bytes()) + "; lag is 0");
         }
     }
 
@@ -195,7 +196,7 @@ public final class Demo implements AutoCloseable {
     }
 
     private boolean prove(String source, List<String> topics) {
-        steps.begin("fetching every batch from both sides and comparing the bytes");
+        steps.begin("Fetching every record batch from both clusters");
         List<Compared> results;
         try (Wire a = connect(source);
                 Wire b = connect(kagami.bootstrap())) {
@@ -207,7 +208,7 @@ public final class Demo implements AutoCloseable {
                         compared.topic() + "-" + compared.partition() + ", " + Numbers.bytes(bytes[0]) + " compared"));
             });
         }
-        steps.done("compared every batch on both sides, byte for byte");
+        steps.done("Compared source and destination byte for byte");
         steps.print("");
         report(results);
         return results.stream().allMatch(Compared::identical);

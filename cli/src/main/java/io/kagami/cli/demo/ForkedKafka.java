@@ -323,12 +323,12 @@ public final class ForkedKafka implements AutoCloseable {
         if (!child.alive()) {
             String tail = ChildJvm.tail(child.log(), 40);
             if (tail.contains("Address already in use") || tail.contains("BindException")) {
-                throw new PortTaken(name + ": a port was taken by somebody else\n" + tail);
+                throw new PortTaken(name + ": a port is already in use\n" + tail);
             }
-            throw new DemoFailed(name + " ended while starting; the end of " + child.log() + ":\n" + tail);
+            throw new DemoFailed(name + " exited during startup; last lines of " + child.log() + ":\n" + tail);
         }
         if (System.nanoTime() - deadlineNanos > 0) {
-            throw new DemoFailed(name + " was not ready within " + READY_TIMEOUT_MS / 1000 + " s; the end of "
+            throw new DemoFailed(name + " was not ready within " + READY_TIMEOUT_MS / 1000 + " s; last lines of "
                     + child.log() + ":\n" + ChildJvm.tail(child.log(), 20));
         }
     }

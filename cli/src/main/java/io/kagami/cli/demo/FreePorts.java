@@ -32,7 +32,7 @@ final class FreePorts {
         }
         if (found.size() < count) {
             throw new DemoFailed("Only " + found.size() + " of " + count + " ports are free between " + LOWEST + " and "
-                    + HIGHEST + " on 127.0.0.1. Stop what listens there and try again.");
+                    + HIGHEST + " on 127.0.0.1. Free some ports in that range and try again.");
         }
         return found;
     }

@@ -49,7 +49,7 @@ public final class KafkaJars {
             return classPath(version, progress, cacheDir(), "mvn");
         } catch (IOException e) {
             throw new UncheckedIOException(
-                    "Cannot keep the class path of Kafka " + version + " in " + cacheDir()
+                    "Cannot cache the class path of Kafka " + version + " in " + cacheDir()
                             + "; choose another directory with -Dkagami.cache=DIR",
                     e);
         }
@@ -59,7 +59,7 @@ public final class KafkaJars {
             throws IOException {
         byte[] pom = resource("kafka-" + version + ".xml");
         if (pom == null) {
-            throw new DemoFailed("No jars are known for Kafka " + version + "; there are " + VERSIONS);
+            throw new DemoFailed("Unsupported Kafka version " + version + "; supported versions: " + VERSIONS);
         }
         CRC32 crc = new CRC32();
         crc.update(pom);
@@ -85,11 +85,11 @@ public final class KafkaJars {
         Path pomFile = Files.write(work.resolve("pom.xml"), pom);
         Path answer = work.resolve("classpath");
         Path log = cache.resolve("kafka-" + version + ".mvn.log");
-        progress.accept("asking Maven for the jars of Apache Kafka " + version);
+        progress.accept("Running Maven to download the jars of Apache Kafka " + version);
         runMaven(version, mvn, pomFile, answer, log, progress);
         List<String> jars = read(answer);
         if (jars.isEmpty()) {
-            throw new DemoFailed("Maven named no jars for Kafka " + version + "; see " + log);
+            throw new DemoFailed("Maven resolved no jars for Kafka " + version + "; see " + log);
         }
         Files.move(answer, remembered, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
         Files.deleteIfExists(pomFile);
@@ -123,7 +123,7 @@ public final class KafkaJars {
             process = builder.start();
         } catch (IOException e) {
             throw new DemoFailed(
-                    "Cannot run " + mvn + " to find the jars of Kafka " + version
+                    "Cannot run " + mvn + " to download the jars of Kafka " + version
                             + ": install Apache Maven 3.8 or later and put it on PATH (" + e.getMessage() + ")",
                     e);
         }
@@ -135,17 +135,17 @@ public final class KafkaJars {
             follow(process, log, version, progress);
             if (!process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES)) {
                 process.destroyForcibly();
-                throw new DemoFailed("Maven did not end within " + TIMEOUT_MINUTES + " minutes; see " + log);
+                throw new DemoFailed("Maven did not finish within " + TIMEOUT_MINUTES + " minutes; see " + log);
             }
         } catch (InterruptedException e) {
             process.destroyForcibly();
             Thread.currentThread().interrupt();
-            throw new DemoFailed("Interrupted while Maven looked for the jars of Kafka " + version, e);
+            throw new DemoFailed("Interrupted while Maven was resolving the jars of Kafka " + version, e);
         } finally {
             unhook(killer);
         }
         if (process.exitValue() != 0) {
-            throw new DemoFailed("Maven could not find the jars of Kafka " + version + " (exit code "
+            throw new DemoFailed("Maven could not resolve the jars of Kafka " + version + " (exit code "
                     + process.exitValue() + "). Is a Maven repository reachable? The log is " + log + "\n"
                     + ChildJvm.tail(log, 12));
         }

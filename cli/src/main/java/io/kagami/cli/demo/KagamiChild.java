@@ -59,7 +59,7 @@ final class KagamiChild implements AutoCloseable {
                     config,
                     String.join(
                             "\n",
-                            "# the server of the demo",
+                            "# The demo's destination broker",
                             "node.id=1",
                             "listeners=PLAINTEXT://127.0.0.1:" + port,
                             "metrics.listener=http://127.0.0.1:" + metricsPort,
@@ -85,14 +85,14 @@ final class KagamiChild implements AutoCloseable {
             OptionalInt brokers = RawProbe.brokers(port);
             if (!process.alive()) {
                 throw new DemoFailed(
-                        "Kagami ended while starting; the end of " + log() + ":\n" + ChildJvm.tail(log(), 20));
+                        "Kagami exited during startup; last lines of " + log() + ":\n" + ChildJvm.tail(log(), 20));
             }
             if (brokers.isPresent() && brokers.getAsInt() > 0) {
                 return;
             }
             SourceWriter.pause();
         }
-        throw new DemoFailed("Kagami was not ready in time; the end of " + log() + ":\n" + ChildJvm.tail(log(), 20));
+        throw new DemoFailed("Kagami was not ready in time; last lines of " + log() + ":\n" + ChildJvm.tail(log(), 20));
     }
 
     String bootstrap() {

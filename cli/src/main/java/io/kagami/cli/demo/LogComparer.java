@@ -71,7 +71,7 @@ public final class LogComparer {
     static List<Compared> compare(
             ClusterClient a, ClusterClient b, List<String> topics, boolean moving, Consumer<Compared> progress) {
         Wire left = new Wire(a, "the source", PATIENCE);
-        Wire right = new Wire(b, "the mirror", PATIENCE);
+        Wire right = new Wire(b, "the destination", PATIENCE);
         try {
             return new LogComparer(left, right, moving).compare(topics, progress);
         } finally {
@@ -114,10 +114,10 @@ public final class LogComparer {
         long endA = sideA.ends.get(tp);
         long endB = sideB.ends.get(tp);
         if (!moving && startA != startB) {
-            return different(tp.topic(), tp.partition(), "the logs start at " + startA + " and " + startB);
+            return different(tp.topic(), tp.partition(), "the log start offsets are " + startA + " and " + startB);
         }
         if (moving ? endB < endA : endA != endB) {
-            return different(tp.topic(), tp.partition(), "the logs end at " + endA + " and " + endB);
+            return different(tp.topic(), tp.partition(), "the log end offsets are " + endA + " and " + endB);
         }
         try {
             return compareBatches(sideA, sideB, tp, Math.max(startA, startB), endA);
@@ -154,7 +154,7 @@ public final class LogComparer {
     /** Null when equal. */
     private static String difference(ByteBuffer a, ByteBuffer b, long next) {
         if (a == null || b == null) {
-            return "only " + (a == null ? "the mirror" : "the source") + " has a batch at offset "
+            return "only " + (a == null ? "the destination" : "the source") + " has a batch at offset "
                     + RawLog.baseOffset(a == null ? b : a) + " or after " + next;
         }
         int at = a.mismatch(b);
@@ -164,8 +164,8 @@ public final class LogComparer {
         return RawLog.baseOffset(a) == RawLog.baseOffset(b)
                 ? "the batches at offset " + RawLog.baseOffset(a) + " (" + a.remaining() + " and " + b.remaining()
                         + " bytes) differ from byte " + at + " on"
-                : "after offset " + next + " the source has a batch at " + RawLog.baseOffset(a) + ", the mirror at "
-                        + RawLog.baseOffset(b);
+                : "after offset " + next + " the source has a batch at " + RawLog.baseOffset(a)
+                        + ", the destination at " + RawLog.baseOffset(b);
     }
 
     private static Compared different(String topic, int partition, String difference) {
@@ -210,7 +210,7 @@ public final class LogComparer {
             }
             return starts.containsKey(tp) && ends.containsKey(tp)
                     ? null
-                    : wire.address() + " does not tell where the log starts and ends";
+                    : wire.address() + " did not return the log start and end offsets";
         }
 
         RawLog log(TopicPartition tp, long from) {

@@ -99,7 +99,7 @@ final class MirrorRun {
             }
             if (now - movedMs > STUCK_MS) {
                 throw new DemoFailed("The mirror made no progress for " + STUCK_MS / 1000 + " s: " + progress.summary()
-                        + "; the source is " + status(described));
+                        + "; source status: " + status(described));
             }
             SourceWriter.pause();
         }

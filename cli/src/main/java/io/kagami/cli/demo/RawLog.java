@@ -56,7 +56,7 @@ final class RawLog {
         if (batch == null) {
             if (fetched.hasRemaining()) {
                 throw new DemoFailed("The leader of " + this + " at " + wire.address()
-                        + " serves a torn batch at offset " + nextOffset);
+                        + " returned an incomplete batch at offset " + nextOffset);
             }
             return null;
         }

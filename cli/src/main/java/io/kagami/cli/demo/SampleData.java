@@ -209,7 +209,7 @@ final class SampleData {
         int round = 0;
         while (!(hasGaps(0) && hasGaps(1))) {
             if (++round > COMPACTION_ROUNDS_MAX) {
-                throw new DemoFailed("The source's cleaner made no gaps in the topic customers in time");
+                throw new DemoFailed("Timed out waiting for the source to compact the topic customers");
             }
             SourceWriter.pause();
         }

@@ -1,5 +1,6 @@
 package io.kagami.cli.wire;
 
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.Node;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -87,7 +88,7 @@ public final class Groups {
     private Described classic(String group, Node coordinator) {
         return wire.ask(coordinator.id(), new DescribeGroupsRequestData().setGroups(List.of(group)), reply -> {
             var answer = ((DescribeGroupsResponseData) reply.body()).groups().get(0);
-            wire.check(answer.errorCode(), answer.errorMessage(), "Cannot describe group " + group);
+            wire.check(answer.errorCode(), answer.errorMessage(), "Cannot describe group " + Printable.of(group));
             return new Described(group, answer.groupState(), answer.members().size(), coordinator);
         });
     }
@@ -96,7 +97,7 @@ public final class Groups {
         return wire.ask(coordinator.id(), new ConsumerGroupDescribeRequestData().setGroupIds(List.of(group)), reply -> {
             var answer =
                     ((ConsumerGroupDescribeResponseData) reply.body()).groups().get(0);
-            wire.check(answer.errorCode(), answer.errorMessage(), "Cannot describe group " + group);
+            wire.check(answer.errorCode(), answer.errorMessage(), "Cannot describe group " + Printable.of(group));
             return new Described(group, answer.groupState(), answer.members().size(), coordinator);
         });
     }
@@ -124,7 +125,7 @@ public final class Groups {
     private Map<TopicPartition, Long> read(OffsetFetchResponseData answer, int version, String group) {
         Map<TopicPartition, Long> offsets =
                 new TreeMap<>(Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition));
-        String what = "Cannot read the offsets of group " + group;
+        String what = "Cannot read the offsets of group " + Printable.of(group);
         if (version >= GROUPED_FROM) {
             answer.groups().forEach(of -> {
                 wire.check(of.errorCode(), null, what);

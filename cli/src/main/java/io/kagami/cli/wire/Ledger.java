@@ -42,7 +42,8 @@ public final class Ledger {
                 }
             }
             if (answer.nextOffset() >= 0 && answer.nextOffset() <= from) {
-                throw new Refused("The ledger of " + wire.address() + " does not go on after " + from + ".");
+                throw new Refused("Invalid ledger response from " + wire.address()
+                        + ": the next offset does not advance past " + from + ".");
             }
             from = answer.nextOffset();
         }
@@ -56,7 +57,7 @@ public final class Ledger {
             }
             throw new IllegalArgumentException("not an object");
         } catch (IllegalArgumentException e) {
-            throw new Refused("A record in the ledger of " + wire.address() + " is not understood: " + e.getMessage());
+            throw new Refused("A record in the ledger of " + wire.address() + " cannot be parsed: " + e.getMessage());
         }
     }
 }

@@ -145,7 +145,7 @@ public final class PartitionWriter {
     }
 
     private NotStored refused(PartitionProduceResponse answer, int from, int count) {
-        String text = this + " refused it: " + Wire.sentence(answer.errorCode(), answer.errorMessage());
+        String text = this + " rejected the batch: " + Wire.sentence(answer.errorCode(), answer.errorMessage());
         if (answer.recordErrors().isEmpty()) {
             return new NotStored(text, from, count == 1 ? from : -1, false);
         }
@@ -183,7 +183,7 @@ public final class PartitionWriter {
             }
             leader = -1;
             if (System.nanoTime() > deadline || !pause()) {
-                throw new NotStored(this + " does not take it: " + why, from, -1, unknown);
+                throw new NotStored(this + " did not acknowledge the batch after retries: " + why, from, -1, unknown);
             }
         }
     }
@@ -242,7 +242,8 @@ public final class PartitionWriter {
         } while (error.exception() instanceof RetriableException && System.nanoTime() < deadline && pause());
         if (error != Errors.NONE) {
             throw new NotStored(
-                    "No producer id from the cluster at " + wire.address() + ": " + Wire.sentence(error.code(), null),
+                    "Cannot get a producer id from the cluster at " + wire.address() + ": "
+                            + Wire.sentence(error.code(), null),
                     from,
                     -1,
                     false);

@@ -92,8 +92,8 @@ public final class Wire implements AutoCloseable {
         } catch (Refused e) {
             if (e.getCause() instanceof UnsupportedApi) {
                 throw new Refused(
-                        "The cluster at " + address + " has no mirrors: it does not know " + api
-                                + ". Is it Kagami? Point --bootstrap-server at the destination, not at the source.",
+                        "The cluster at " + address + " does not support the mirror request " + api
+                                + ". Point --bootstrap-server at the Kagami destination, not at the source.",
                         e);
             }
             throw e;
@@ -165,16 +165,16 @@ public final class Wire implements AutoCloseable {
             Throwable cause = e.getCause();
             String reason = cause.getMessage() == null ? cause.toString() : cause.getMessage();
             if (cause instanceof AnswerLost) {
-                throw new Unanswered("No answer from the cluster at " + address + ": " + reason + ".", cause);
+                throw new Unanswered("No response from the cluster at " + address + ": " + reason + ".", cause);
             }
             String hint = cause instanceof ConnectionClosed
                             && option != null
                             && reason.matches("(?s).*(cannot connect|cannot resolve|refused|timed out).*")
-                    ? ". Is a server running there? " + option + " HOST:PORT names another."
+                    ? ". To connect to a different broker, use " + option + " HOST:PORT."
                     : "";
-            throw new Refused("No answer from the cluster at " + address + ": " + reason + hint, cause);
+            throw new Refused("No response from the cluster at " + address + ": " + reason + hint, cause);
         } catch (TimeoutException e) {
-            throw new Unanswered("No answer from the cluster at " + address + " within " + waitMs / 1000 + " s.", e);
+            throw new Unanswered("No response from the cluster at " + address + " within " + waitMs / 1000 + " s.", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new Refused("Interrupted while waiting for the cluster at " + address, e);

@@ -18,7 +18,7 @@ class KagamiChildTest {
         Path home = home("echo 'kagami.properties: line 3: log.dirs is no directory'; exit 1");
         assertThatThrownBy(() -> KagamiChild.start(home, dir.resolve("data")))
                 .isInstanceOf(DemoFailed.class)
-                .hasMessageContaining("Kagami ended while starting")
+                .hasMessageContaining("Kagami exited during startup")
                 .hasMessageContaining("kagami.log")
                 .hasMessageContaining("line 3: log.dirs is no directory");
     }

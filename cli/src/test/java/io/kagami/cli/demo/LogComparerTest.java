@@ -57,13 +57,13 @@ class LogComparerTest {
         hole.remove(1);
         assertThat(compare(new FakeLogs(0, 6, WHOLE, all), new FakeLogs(0, 6, WHOLE, hole))
                         .difference())
-                .contains("the source has a batch at 3, the mirror at 5");
+                .contains("the source has a batch at 3, the destination at 5");
         assertThat(compare(new FakeLogs(0, 6, WHOLE, all), new FakeLogs(0, 6, WHOLE, all.subList(0, 2)))
                         .difference())
                 .contains("only the source has a batch at offset 5");
         assertThat(compare(new FakeLogs(0, 6, WHOLE, all.subList(0, 2)), new FakeLogs(0, 6, WHOLE, all))
                         .difference())
-                .contains("only the mirror has a batch at offset 5");
+                .contains("only the destination has a batch at offset 5");
     }
 
     @Test
@@ -71,10 +71,10 @@ class LogComparerTest {
         List<ByteBuffer> batches = List.of(batch(0, 3, "a"));
         assertThat(compare(new FakeLogs(0, 3, WHOLE, batches), new FakeLogs(1, 3, WHOLE, batches))
                         .difference())
-                .isEqualTo("the logs start at 0 and 1");
+                .isEqualTo("the log start offsets are 0 and 1");
         assertThat(compare(new FakeLogs(0, 3, WHOLE, batches), new FakeLogs(0, 2, WHOLE, batches))
                         .difference())
-                .isEqualTo("the logs end at 3 and 2");
+                .isEqualTo("the log end offsets are 3 and 2");
     }
 
     @Test
@@ -88,7 +88,7 @@ class LogComparerTest {
         results = LogComparer.compare(
                 new FakeLogs(0, 6, WHOLE, after), new FakeLogs(0, 5, WHOLE, before), List.of("t"), true, c -> {});
         assertThat(results).singleElement().satisfies(c -> assertThat(c.difference())
-                .contains("end at 6 and 5"));
+                .contains("end offsets are 6 and 5"));
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.cli.ShellOutput;
 import io.kagami.cli.demo.LogComparer.Compared;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.JsonText;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.NettyClusterClient;
@@ -12,6 +13,7 @@ import io.netty.channel.EventLoopGroup;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -99,6 +101,34 @@ class SampleDataTest {
         ShellOutput shell = new ShellOutput();
         assertThat(shell.run("mirrors", "--list", "--bootstrap-server", kafka.bootstrap()))
                 .isEqualTo(1);
-        assertThat(shell.err()).contains("has no mirrors", "not at the source");
+        assertThat(shell.err()).contains("does not support the mirror request", "not at the source");
+    }
+
+    @Test
+    void groupIdsMayContainCommasAndControlCharacters() {
+        for (String group : List.of("a,b", "red\u001b[31m", "two\nlines")) {
+            new SourceWriter(wire).commit(group, "orders", Map.of(0, 1L));
+        }
+        ShellOutput shell = new ShellOutput();
+        String server = "--bootstrap-server=PLAINTEXT://" + kafka.bootstrap();
+        for (String action : List.of("--list", "--describe")) {
+            assertThat(shell.run("groups", action, "--all-groups", server)).isZero();
+            assertThat(shell.out())
+                    .contains("red\\u001b[31m", "two\\u000alines")
+                    .doesNotContain("\u001b");
+        }
+        assertThat(shell.run("groups", "--describe", "--group", "a,b", server)).isZero();
+        assertThat(shell.out().lines()).hasSize(2).last().asString().startsWith("a,b ");
+        assertThat(shell.run("groups", "--group", "billing,analytics", server)).isZero();
+        assertThat(shell.out()).hasLineCount(3).contains("billing", "analytics");
+    }
+
+    @Test
+    void configsAcceptsTheTopicShorthandAndReportsAChangeAsJson() {
+        ShellOutput shell = new ShellOutput();
+        String line = "configs --alter --topic returns --add-config retention.ms=60000 --json --bootstrap-server ";
+        assertThat(shell.run((line + kafka.bootstrap()).split(" "))).isZero();
+        assertThat(JsonText.read(shell.out()))
+                .isEqualTo(Map.of("entityType", "topics", "entityName", "returns", "ok", true, "warnings", List.of()));
     }
 }

@@ -1,0 +1,114 @@
+package io.kagami.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.cli.view.Screen;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Checks the help pages and docs/cli.md against the argument parser. */
+class HelpTest {
+    private static final Path REFERENCE = Path.of("../docs/cli.md");
+
+    private static CommandLine root() {
+        PrintWriter discarded = new PrintWriter(Writer.nullWriter());
+        return Shell.commandLine(Screen.plain(discarded, discarded), options -> new FakeCluster());
+    }
+
+    private static Stream<CommandSpec> withSubcommands(CommandLine command) {
+        return Stream.concat(
+                Stream.of(command.getCommandSpec()),
+                command.getSubcommands().values().stream().flatMap(HelpTest::withSubcommands));
+    }
+
+    static Stream<CommandSpec> commands() {
+        return withSubcommands(root());
+    }
+
+    private static String help(String command) {
+        ShellRun shell = new ShellRun();
+        assertThat(shell.run(arguments(command + " --help"))).isZero();
+        return shell.out();
+    }
+
+    private static String[] arguments(String line) {
+        return line.strip().substring("kagami ".length()).replace("'", "").split(" +");
+    }
+
+    private static void assertAccepted(String example) {
+        String[] arguments = arguments(example);
+        root().parseArgs(arguments);
+        // These commands validate option combinations after parsing.
+        if (List.of("mirrors", "configs").contains(arguments[0])) {
+            ShellRun shell = new ShellRun();
+            shell.cluster.dies = true;
+            assertThat(shell.run(arguments)).as(example).isEqualTo(Shell.FAILED);
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("commands")
+    void everyCommandHasValidExamplesThatAreNotWrapped(CommandSpec command) {
+        List<String> examples = Stream.of(command.usageMessage().footer())
+                .filter(line -> line.startsWith("  " + command.qualifiedName()))
+                .toList();
+        assertThat(examples).isNotEmpty().allSatisfy(HelpTest::assertAccepted);
+        assertThat(help(command.qualifiedName()).lines()).contains("Examples:").containsAll(examples);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "kagami, Commands:, failover",
+        "kagami salvage, Commands:, produce",
+        "kagami mirrors, Actions:, Failover",
+        "kagami configs, Actions:, --alter",
+        "kagami topics, Actions:, --describe",
+        "kagami groups, Actions:, --describe"
+    })
+    void actionsPrecedeOptions(String command, String heading, String action) {
+        assertThat(help(command)).containsSubsequence(heading, action, "Options:", "--help", "Examples:");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "mirrors, checked against the source for divergence",
+        "mirrors, Wait for lag 0",
+        "mirrors, May delete data",
+        "mirrors, if no common offset is found",
+        "mirrors, Retry FAILED partitions",
+        "mirrors, failover report",
+        "configs, without a restart",
+        "configs, default config",
+        "ledger, Topic names or regexes",
+        "salvage list, Exits 1 if one is corrupt"
+    })
+    void helpStatesTheEffectInKafkaTerms(String command, String expected) {
+        assertThat(help("kagami " + command).replaceAll("\\s+", " ")).contains(expected);
+    }
+
+    @ParameterizedTest
+    @MethodSource("commands")
+    void theReferenceNamesEveryOption(CommandSpec command) throws IOException {
+        String reference = Files.readString(REFERENCE);
+        assertThat(command.options()).allSatisfy(option -> assertThat(reference).contains(option.longestName()));
+    }
+
+    @Test
+    void theExamplesInTheReferenceAreValid() throws IOException {
+        assertThat(Files.readAllLines(REFERENCE))
+                .filteredOn(line -> line.startsWith("kagami "))
+                .isNotEmpty()
+                .allSatisfy(HelpTest::assertAccepted);
+    }
+}
