@@ -43,6 +43,6 @@ class DemoIT {
                 .toList();
         assertThat(table).as("the table in %s", result.out()).isNotEmpty().allMatch(l -> l.strip()
                 .endsWith("yes"));
-        assertThat(result.out()).contains("Every batch is identical on both sides");
+        assertThat(result.out()).contains("Every record batch is identical on source and destination");
     }
 }

@@ -266,7 +266,8 @@ class SecuredSourceIT {
                 config.address(),
                 option,
                 config.write(source.dir()).toString());
-        assertThat(demo.ok().out()).contains("demo-" + user, "Every batch is identical on both sides");
+        assertThat(demo.ok().out())
+                .contains("demo-" + user, "Every record batch is identical on source and destination");
     }
 
     private static Cli.Result cli(String... args) {
