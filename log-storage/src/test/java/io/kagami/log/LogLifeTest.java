@@ -15,6 +15,7 @@ import io.kagami.log.core.ControlRecord;
 import io.kagami.log.core.ProducerFault;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileDisk;
+import io.kagami.log.segment.FileNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -58,6 +59,13 @@ class LogLifeTest {
     @ValueSource(
             longs = {922536616186661867L, -3842280949460283010L, -3100722023545672730L, 8591601391645621228L, -58686L})
     void powerCutsThatOnceLostSomethingLoseNothing(long seed) throws IOException {
+        live(seed, true);
+    }
+
+    /** The log start offset is durable, but batches below it are lost while a transaction is open. */
+    @ParameterizedTest
+    @ValueSource(longs = {-67, -793, -907, -909})
+    void aLogThatRecoversBelowItsStartOffsetHasNoOpenTransaction(long seed) throws IOException {
         live(seed, true);
     }
 
@@ -113,6 +121,8 @@ class LogLifeTest {
         private int epoch;
         /** Given to the log, with offsets, but not answered: it may be there after a power cut. */
         private ByteBuffer inFlight;
+        /** The lowest segment base offset that a power cut has left on disk since the last completed recovery. */
+        private long survivingBaseOffset = Long.MAX_VALUE;
 
         Life(Path parent, Random random, boolean power) throws IOException {
             this.parent = parent;
@@ -155,6 +165,7 @@ class LogLifeTest {
                 if (simulated != null) {
                     Path next = Files.createDirectory(parent.resolve(Integer.toString(lives + 1)));
                     simulated.crash(next);
+                    survivingBaseOffset = Math.min(survivingBaseOffset, firstBaseOffset(next));
                     if (directory != null) {
                         CrashTest.abandon(directory);
                         directory = null;
@@ -197,6 +208,7 @@ class LogLifeTest {
                 assertThat(end).as("end after the cut, of %d", model.end).isBetween(forced, model.end);
                 model.cutAt(end, end);
                 forgetIfEmptied(); // the power may have gone while it was cut
+                forgetIfRecoveredBelowStart();
                 compacted = Math.min(compacted, end);
                 common = Math.min(common, end);
                 forgetful = true;
@@ -379,6 +391,30 @@ class LogLifeTest {
             LogView view = log.view();
             if (view.sizeInBytes() == 0 && endOfBatchesBelow(view.endOffset()) < view.startOffset()) {
                 model.batches.clear();
+            }
+        }
+
+        /**
+         * Recovery empties a log that ends below its start offset and resets its producers, because the lost batches may have held
+         * transaction markers. The model accepts that only if those batches were never flushed. A log that retention has emptied
+         * begins with a segment at its start offset and must keep its producers.
+         */
+        private void forgetIfRecoveredBelowStart() {
+            LogView view = log.view();
+            boolean lostBelowStart =
+                    view.sizeInBytes() == 0 && forced < view.startOffset() && survivingBaseOffset < view.startOffset();
+            if (lostBelowStart && log.producers().entries().isEmpty()) {
+                model.batches.clear();
+            }
+            survivingBaseOffset = Long.MAX_VALUE;
+        }
+
+        /** Returns -1 if there is no segment. */
+        private static long firstBaseOffset(Path dataDirectory) throws IOException {
+            try (Stream<Path> files = Files.walk(dataDirectory)) {
+                return files.flatMapToLong(file -> FileNames.baseOffset(file, FileNames.LOG).stream())
+                        .min()
+                        .orElse(-1);
             }
         }
 
