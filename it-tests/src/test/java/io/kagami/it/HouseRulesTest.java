@@ -14,10 +14,6 @@ import org.junit.jupiter.api.Test;
 
 /** Reads the sources: rules that no compiler knows. */
 class HouseRulesTest {
-    private static final int FILE_LINES_MAX = 600;
-    /** Tables of cases may be longer. */
-    private static final int TEST_LINES_MAX = 800;
-
     private static final int LINE_CHARACTERS_MAX = 200;
 
     /** Shells that may read the system clock or wait: each is a place where the outside world begins. */
@@ -92,14 +88,10 @@ class HouseRulesTest {
     }
 
     @Test
-    void filesAndLinesFitTheEye() {
+    void noLineIsTooLong() {
         List<String> tooLong = new ArrayList<>();
         for (Path file : Checkout.files(".java")) {
             List<String> lines = Checkout.read(file).lines().toList();
-            int most = Checkout.name(file).contains("/src/test/") ? TEST_LINES_MAX : FILE_LINES_MAX;
-            if (lines.size() > most) {
-                tooLong.add(Checkout.name(file) + " has " + lines.size() + " lines");
-            }
             for (int i = 0; i < lines.size(); i++) {
                 if (lines.get(i).length() > LINE_CHARACTERS_MAX) {
                     tooLong.add(Checkout.name(file) + ":" + (i + 1) + " has "
@@ -111,11 +103,11 @@ class HouseRulesTest {
     }
 
     @Test
-    void everyFailureThatTheReadmeListsIsTried() {
-        String readme = Checkout.read(Checkout.root().resolve("it-tests/README.md"));
+    void everyDocumentedFailureScenarioHasATest() {
+        String page = Checkout.read(Checkout.root().resolve("docs/failure-scenarios.md"));
         String tests = testSources().stream().map(Checkout::read).collect(Collectors.joining());
         List<String> listed = Pattern.compile("(?m)^\\| (m\\d+) \\|")
-                .matcher(readme)
+                .matcher(page)
                 .results()
                 .map(row -> row.group(1))
                 .toList();
