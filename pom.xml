@@ -56,6 +56,10 @@
     <chronicle.jvm>--add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED</chronicle.jvm>
     <!-- a module adds its own test flags here -->
     <test.jvm></test.jvm>
+    <!-- test JVMs per module; most modules depend on the previous one, so -T alone leaves a core idle -->
+    <forkCount>2</forkCount>
+    <!-- the JUnit tag that the quick tier leaves out; see docs/testing.md -->
+    <test.excluded.tags>full</test.excluded.tags>
   </properties>
 
   <dependencyManagement>
@@ -134,8 +138,8 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId><version>3.14.0</version>
           <configuration>
+            <!-- javac runs in Maven's JVM; .mvn/jvm.config exports the packages that Error Prone needs -->
             <release>17</release>
-            <fork>true</fork>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
@@ -145,18 +149,6 @@
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-Xplugin:ErrorProne -Xep:FutureReturnValueIgnored:OFF -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:MissingOverride:ERROR -Xep:EqualsGetClass:ERROR -Xep:IntLongMath:ERROR -Xep:DefaultCharset:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:ReferenceEquality:ERROR -Xep:ThreadJoinLoop:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:StringSplitter:OFF -XepExcludedPaths:.*/target/generated-.*</arg>
-              <!-- a compiler that lives for seconds: optimizing it costs more than it gains -->
-              <arg>-J-XX:TieredStopAtLevel=1</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
@@ -166,7 +158,9 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.5.3</version>
           <configuration>
-            <argLine>${chronicle.jvm} ${test.jvm} -Dio.netty.leakDetection.level=paranoid</argLine>
+            <!-- seeds are fixed, so jqwik needs no database of failures, which both JVMs would write -->
+            <argLine>${chronicle.jvm} -XX:+UseSerialGC ${test.jvm} -Dio.netty.leakDetection.level=paranoid -Djqwik.database=</argLine>
+            <excludedGroups>${test.excluded.tags}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
           </configuration>
@@ -239,4 +233,13 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>full</id>
+      <!-- also active with -Dtest, so that a named test runs whatever its tier -->
+      <activation><property><name>test</name></property></activation>
+      <properties><test.excluded.tags></test.excluded.tags></properties>
+    </profile>
+  </profiles>
 </project>

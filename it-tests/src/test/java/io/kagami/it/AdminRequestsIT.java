@@ -25,6 +25,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** What operators' tools ask through Kafka's own admin client, of a cluster of one broker without security. */
+@FullTier
 class AdminRequestsIT {
     private static final TopicPartition PARTITION = new TopicPartition("asked", 1);
 

@@ -36,6 +36,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 
 /** {@code kagami storage adopt}: the directories of a stopped Apache Kafka, and of another Kagami, become ours as they are. */
+@FullTier
 class AdoptIT {
     private static final List<String> TOPICS = List.of("codecs", "compacted", "transactions", "trimmed", "empty");
     private static final String GROUP = "readers";

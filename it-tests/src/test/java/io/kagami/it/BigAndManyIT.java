@@ -20,6 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A batch far above every fetch size, and many topics. */
 @ExtendWith(Sources.class)
+@FullTier
 class BigAndManyIT {
     private static final int MANY = 500;
     private static final Duration REFRESH = Duration.ofSeconds(5);

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** What clients read from the source they read from Kagami: offsets, order, headers, timestamps. */
 @ExtendWith(Sources.class)
+@FullTier
 class ClientsReadTheSameIT {
     private static final String TOPIC = "read";
     private static final String TEXT = "read-text";
@@ -241,8 +242,8 @@ class ClientsReadTheSameIT {
 
     private static void requireClient(String client, boolean there) {
         if (!there) {
-            Announce.skipped("reading with " + client, client + " is not installed; .ci/run installs it");
+            Announce.skipped("reading with " + client, client + " is not installed; .ci/run -Pfull installs it");
         }
-        Assumptions.assumeTrue(there, client + " is not installed; .ci/run installs it");
+        Assumptions.assumeTrue(there, client + " is not installed; .ci/run -Pfull installs it");
     }
 }

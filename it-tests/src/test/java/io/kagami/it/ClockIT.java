@@ -25,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A Kagami in this process whose machine has the wrong time. */
+@FullTier
 class ClockIT {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final String TOPIC = "timed";

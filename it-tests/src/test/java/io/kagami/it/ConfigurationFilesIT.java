@@ -24,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Mirror and client files as operators write them, through the CLI. */
+@FullTier
 class ConfigurationFilesIT {
     @TempDir
     static Path dir;

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code --create}, {@code --list} and {@code --describe} name each connection fault, and the mirror recovers when its cause is gone. */
+@FullTier
 class ConnectionFaultsIT {
     @AutoClose
     private static SecuredKafka source;

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Kafka's own consumers with {@code group.protocol=consumer} (KIP-848), its tools, and a broker that is killed under them. */
 @ExtendWith(Sources.class)
+@FullTier
 class ConsumerProtocolIT {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static SourceKafka tools;

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
 /** The second kind of source is alive; without a container engine this is skipped, counted and printed. */
+@FullTier
 class ContainerSourceIT {
     @Test
     void aSourceInAContainerCanBeFilledAndRead() {

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** What an operator decides about the data of a mirror, and changes while it runs. */
+@FullTier
 class DataPolicyIT extends OnScriptedSource {
     private static KagamiProcess kagami;
 

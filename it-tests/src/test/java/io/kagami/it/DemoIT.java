@@ -23,6 +23,7 @@ class DemoIT {
     }
 
     @Test
+    @FullTier
     void theDemoTakesTheUsersOwnSource(SourceKafka source) {
         Fill.create(source.bootstrap(), "demo-own", 2, Map.of());
         Fill.everyKindOfBatch(source.bootstrap(), "demo-own", 2, Seed.random("demo"));

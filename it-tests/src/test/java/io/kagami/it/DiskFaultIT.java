@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
  * The kernel answers the writes of a running broker to one of its two directories with errors: all else goes on, and once the errors
  * end, so does the outage. The errors come from strace, since no kernel takes a file system with open files away from its writers.
  */
+@FullTier
 class DiskFaultIT {
     private static final int VALUE_BYTES = 1_000;
     private static final Duration SOON = Duration.ofSeconds(30);

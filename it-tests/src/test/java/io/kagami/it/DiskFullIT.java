@@ -26,6 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** One of two data directories runs full, with the metadata in it: all else goes on, and with space again it is back by itself. */
 @ExtendWith(Sources.class)
+@FullTier
 class DiskFullIT {
     private static final int VALUE_BYTES = 60_000;
     private static final Duration BACK = Duration.ofSeconds(30);

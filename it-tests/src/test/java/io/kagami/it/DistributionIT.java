@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The distribution as it is handed out: programs, exit codes, what they print. */
 @ExtendWith(Sources.class)
+@FullTier
 class DistributionIT {
     private static final Path BIN = Checkout.distribution().resolve("bin");
 

@@ -156,6 +156,7 @@ class ExactlyOnceFailoverIT {
 
     /** As the README says: each partition is a copy up to some moment of its own. */
     @Test
+    @FullTier
     void aTransactionWhoseEndIsNotCopiedEverywhereIsAbortedWhereItIsNotAndADrainWaitsForIt() {
         Fill.create(source.bootstrap(), "eof-debit", 1, Map.of());
         Fill.create(source.bootstrap(), "eof-credit", 1, Map.of());
@@ -179,6 +180,7 @@ class ExactlyOnceFailoverIT {
     }
 
     @Test
+    @FullTier
     void kafkaStreamsGoesOnWithItsStateAfterADrain() {
         for (String topic : List.of("sales", "totals")) {
             Fill.create(source.bootstrap(), topic, 2, Map.of());

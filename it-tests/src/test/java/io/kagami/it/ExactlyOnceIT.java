@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
  * An application of three instances that consumes, transforms and produces in transactions, while Kagami is killed again and again: each
  * record of the input has one in the output, in the same order. Kills: {@code -Deos.kills=} (4).
  */
+@FullTier
 class ExactlyOnceIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int PARTITIONS = 3;

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Three clusters that mirror from each other, in rows, back again, and in circles that must not be. */
+@FullTier
 class FailbackIT {
     private static final Duration SOON = Duration.ofSeconds(30);
 

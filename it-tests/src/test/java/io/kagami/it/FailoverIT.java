@@ -36,6 +36,7 @@ class FailoverIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"2.1.1", Sources.NEWEST})
+    @FullTier
     void m45_aConsumerGoesOnAtTheMirrorWhereItCommittedAtTheSource(String version) {
         boolean newProtocol = version.equals(Sources.NEWEST);
         try (SourceKafka source = SourceKafka.start("failover-" + version, SourceKafka.Spec.of(version));

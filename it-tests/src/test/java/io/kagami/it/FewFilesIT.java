@@ -28,6 +28,7 @@ import org.apache.kafka.common.errors.PolicyViolationException;
 import org.junit.jupiter.api.Test;
 
 /** A broker that may open 1024 files, as many systems let a process, does not take more partitions than it can serve. */
+@FullTier
 class FewFilesIT {
     private static final int FILES = 1024;
     private static final Duration SOON = Duration.ofSeconds(30);

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Whatever comes in at the port: one clear log line, a closed connection, and the server serves on, in 256 MiB of heap. */
+@FullTier
 class GarbageIT {
     private static final int HALF_OPEN = 1_000;
     private static final int CLOSE_TIMEOUT_MS = 15_000;

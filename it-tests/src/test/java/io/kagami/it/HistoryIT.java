@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
  * may be in what they wrote down. The topics of the coordinators were made by hand before, by somebody who knew no better. Runs:
  * {@code -Dhistory.runs=} (5).
  */
+@FullTier
 class HistoryIT {
     private static final Duration PROGRESS = Duration.ofSeconds(60);
 

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Programs with which Apache Kafka's own system tests try brokers, and MirrorMaker 2, run at Kagami. */
+@FullTier
 class KafkaProgramsIT {
     private static final int PARTITIONS = 3;
     private static final int PER_PARTITION = 400;

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * compared are the exit code and what was printed, without what differs between any two clusters: addresses, ids and times.
  */
 @ExtendWith(Sources.class)
+@FullTier
 class KafkaToolsIT {
     private static final String TOOLS = "org.apache.kafka.tools.";
     private static final Map<String, String> MAIN_CLASSES = Map.ofEntries(

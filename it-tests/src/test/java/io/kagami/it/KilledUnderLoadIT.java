@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
  * SIGKILL while producers write with acks=all, with every record forced and with the default: what was acknowledged is there, where it was
  * said to be, and once. Rounds: {@code -Dcrash.rounds=} (3).
  */
+@FullTier
 class KilledUnderLoadIT {
     private static final List<String> TOPICS = List.of("forced", "default");
 

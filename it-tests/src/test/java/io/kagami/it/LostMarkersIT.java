@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
  * A power cut takes the end of some logs and not of others, so that the coordinator and the partitions of a transaction disagree. Nobody may wait for
  * ever, or read what was not committed.
  */
+@FullTier
 class LostMarkersIT {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final String TOPIC = "marked";

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
  * A power cut takes what was written and not yet forced to disk. Offsets that readers have seen are then given to other records, and readers must notice
  * (KIP-320).
  */
+@FullTier
 class LostTailIT {
     private static final Duration SOON = Duration.ofSeconds(60);
     private static final String TOPIC = "cut";

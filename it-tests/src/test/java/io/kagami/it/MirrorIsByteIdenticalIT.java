@@ -20,6 +20,7 @@ class MirrorIsByteIdenticalIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"2.1.1", "2.8.2", "3.9.1", "4.3.1"})
+    @FullTier
     void everyBatchIsEqual(String version) {
         try (SourceKafka source = SourceKafka.start("identical-" + version, SourceKafka.Spec.of(version))) {
             mirrorAndCompare(source, "identical-" + version);

@@ -45,6 +45,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What happens to honest sources in the course of the years, and to the mirrors of them. */
 @Execution(ExecutionMode.CONCURRENT)
+@FullTier
 class MirrorLifeIT extends OnScriptedSource {
     private static final String FOLLOW = "mirror.unclean.leader.election.enable";
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Mirrors of honest sources over restarts and kills of the broker, which no other test may feel. */
+@FullTier
 class MirrorRestartsIT extends OnScriptedSource {
     private static KagamiProcess kagami;
 

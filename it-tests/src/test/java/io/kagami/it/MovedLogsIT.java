@@ -33,6 +33,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * middle of it: no record is missing, none is there twice, no file is left behind. Rounds: {@code -Dcrash.rounds=} (3).
  */
 @ExtendWith(Sources.class)
+@FullTier
 class MovedLogsIT {
     private static final String THROTTLE = "--replica-alter-log-dirs-throttle";
     private static final Duration SOON = Duration.ofSeconds(60);

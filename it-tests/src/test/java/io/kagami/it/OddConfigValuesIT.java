@@ -49,6 +49,7 @@ import org.junit.jupiter.api.Test;
  * seed selects a mirror key's values, and the values in force at a restart.
  * {@code -Dvalues=60 -Drestarts=60} restarts on all.
  */
+@FullTier
 class OddConfigValuesIT {
     private static final int ALL_VALUES = Integer.MAX_VALUE;
     private static final int MIRROR_VALUES = Integer.getInteger("values", 8);

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
  * {@code -Dsequences.seconds=600} tries new ones for that long, {@code -Dsequences.seed=N} runs one, or begins there. {@code -Ddiff.ports=KAFKA,KAGAMI} takes
  * brokers that run already.
  */
+@FullTier
 class RandomSequencesIT {
     /** Of both brokers. */
     static final Map<String, String> CONFIG = Map.of(

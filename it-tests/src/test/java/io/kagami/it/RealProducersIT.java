@@ -34,6 +34,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Producers of the wild write to Kagami, and what was acknowledged is there: once, when the producer is idempotent. */
 @ExtendWith(Sources.class)
+@FullTier
 class RealProducersIT {
     private static final int PARTITIONS = 2;
     private static final int COUNT = 100;
@@ -358,8 +359,8 @@ class RealProducersIT {
 
     private static void requireClient(String client, boolean there) {
         if (!there) {
-            Announce.skipped("producing with " + client, client + " is not installed; .ci/run installs it");
+            Announce.skipped("producing with " + client, client + " is not installed; .ci/run -Pfull installs it");
         }
-        Assumptions.assumeTrue(there, client + " is not installed; .ci/run installs it");
+        Assumptions.assumeTrue(there, client + " is not installed; .ci/run -Pfull installs it");
     }
 }

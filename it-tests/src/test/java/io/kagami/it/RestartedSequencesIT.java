@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
  * After a crash Kagami knows what Apache Kafka 4.4 knows then: sequences as in {@link RandomSequencesIT}, with a restart in the midst of them.
  * {@code -Drestarts=N} does it more often, with new sequences, {@code -Drestarts.seed=N} begins there.
  */
+@FullTier
 class RestartedSequencesIT {
     private static final int TOGETHER = 60;
     /** So many at once are slow, and Kafka may not have followed a change yet; what counts shows itself again. */

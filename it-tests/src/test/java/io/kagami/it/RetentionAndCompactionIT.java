@@ -37,6 +37,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Compaction leaves what Kafka's leaves, and retention takes segments from under nobody's hands. */
 @ExtendWith(Sources.class)
+@FullTier
 class RetentionAndCompactionIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final long MINUTE_MS = 60_000;

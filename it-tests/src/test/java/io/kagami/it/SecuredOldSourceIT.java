@@ -10,6 +10,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 
 /** Kafka 2.1.1, the oldest supported source, has only TLS 1.2 and version 0 of SaslAuthenticate. */
+@FullTier
 class SecuredOldSourceIT {
     @Test
     void scramOverTls() throws Exception {

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kagami, its command line and its demo connect to Apache Kafka 4.4.0 with every store format and SASL mechanism. */
+@FullTier
 class SecuredSourceIT {
     private static final String OAUTH_PACKAGE = "org.apache.kafka.common.security.oauthbearer.";
     private static final String TOKEN_URL = "sasl.oauthbearer.token.endpoint.url";

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Credentials belong to one mirror, can be changed while it runs, and are stored encrypted. */
+@FullTier
 class SourceCredentialsIT {
     private static final String KEY_STORE = "ssl.keystore.location";
 

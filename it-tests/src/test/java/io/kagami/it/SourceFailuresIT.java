@@ -37,6 +37,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** What real clusters do to a mirror: one of three brokers that come and go, and the shared one of a single broker. */
 @ExtendWith(Sources.class)
+@FullTier
 class SourceFailuresIT {
     private static final Duration OUTAGE = Duration.ofSeconds(20);
     private static final Duration PATIENCE = Duration.ofSeconds(60);

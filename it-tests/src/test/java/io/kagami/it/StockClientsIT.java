@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * </ol>
  * What they left is read here with Kafka's newest Java client.
  */
+@FullTier
 class StockClientsIT {
     private static final int PARTITIONS = 3;
     private static final int PER_CODEC = 30;
@@ -240,7 +241,7 @@ class StockClientsIT {
     }
 
     private static void require(String client, boolean there) {
-        require(client, there, ".ci/run");
+        require(client, there, ".ci/run -Pfull");
     }
 
     private static void require(String client, boolean there, String installer) {

@@ -8,6 +8,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** A broker that stands still for a while, as a virtual machine that is moved, and then goes on. */
+@FullTier
 class StoodStillIT {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final String SESSION_MS = "3000";

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
  * Failover with the source dead and transactions open there: a broker that is killed at every step of the stop goes on by itself, ends where one that was
  * left in peace does, and leaves logs that clients and tools of Kafka take for their own.
  */
+@FullTier
 class StopIT {
     private static final String TOOL = "org.apache.kafka.tools.DumpLogSegments";
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -202,7 +203,7 @@ class StopIT {
 
     private static boolean kcatThere() {
         if (!Cli.works("kcat", "-V")) {
-            Announce.skipped("reading a promoted topic with kcat", "kcat is not installed; .ci/run installs it");
+            Announce.skipped("reading a promoted topic with kcat", "kcat is not installed; .ci/run -Pfull installs it");
             return false;
         }
         return true;

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Topics that are deleted here and mirrored again, or get partitions of their own after a stop, seen by ordinary clients. */
 @ExtendWith(Sources.class)
+@FullTier
 class TopicsOfAMirrorIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String TOPIC = "comes-back";

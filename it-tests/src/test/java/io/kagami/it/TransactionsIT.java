@@ -28,6 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Transactions of real producers: what was committed is read once, what was not never. */
 @ExtendWith(Sources.class)
+@FullTier
 class TransactionsIT {
     private static final int PARTITIONS = 2;
 
@@ -126,7 +127,8 @@ class TransactionsIT {
     @Test
     void confluentsPythonClientCopiesExactlyOnce() throws URISyntaxException {
         if (!Cli.works("/usr/bin/python3", "-c", "import confluent_kafka")) {
-            Announce.skipped("transactions of python3-confluent-kafka", "it is not installed; .ci/run installs it");
+            Announce.skipped(
+                    "transactions of python3-confluent-kafka", "it is not installed; .ci/run -Pfull installs it");
             Assumptions.abort("python3-confluent-kafka is not installed");
         }
         create("python", "python-copy");

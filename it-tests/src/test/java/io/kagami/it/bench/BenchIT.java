@@ -2,6 +2,7 @@ package io.kagami.it.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.it.FullTier;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The benchmark works: a tiny catch-up of all three systems, and a source that is only a script. No speed is asserted. */
+@FullTier
 class BenchIT {
     @TempDir
     Path dir;
