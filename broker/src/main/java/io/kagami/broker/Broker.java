@@ -4,26 +4,27 @@ import io.kagami.broker.BrokerConfig.Listener;
 import io.kagami.broker.adopt.Adoption;
 import io.kagami.broker.api.ApiVersionsHandler;
 import io.kagami.broker.api.Apis;
-import io.kagami.broker.api.DeleteRecordsHandler;
-import io.kagami.broker.api.FetchHandler;
-import io.kagami.broker.api.GroupApis;
-import io.kagami.broker.api.GroupOptions;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.HostPort;
-import io.kagami.broker.api.LogDirsHandler;
-import io.kagami.broker.api.MetadataApis;
-import io.kagami.broker.api.MetadataOptions;
-import io.kagami.broker.api.MirroredTopics;
-import io.kagami.broker.api.OffsetsHandler;
-import io.kagami.broker.api.ProduceHandler;
-import io.kagami.broker.api.QuorumHandler;
-import io.kagami.broker.api.TopicConfigs;
-import io.kagami.broker.api.TxnOptions;
+import io.kagami.broker.api.admin.DeleteRecordsHandler;
+import io.kagami.broker.api.admin.LogDirsHandler;
+import io.kagami.broker.api.admin.MetadataApis;
+import io.kagami.broker.api.admin.MetadataOptions;
+import io.kagami.broker.api.admin.MirroredTopics;
+import io.kagami.broker.api.admin.QuorumHandler;
+import io.kagami.broker.api.coordinators.GroupApis;
+import io.kagami.broker.api.coordinators.GroupOptions;
+import io.kagami.broker.api.coordinators.TxnOptions;
+import io.kagami.broker.api.fetch.FetchHandler;
+import io.kagami.broker.api.fetch.OffsetsHandler;
+import io.kagami.broker.api.produce.ProduceHandler;
 import io.kagami.broker.clean.CleanerLoop;
 import io.kagami.broker.clean.CleanerMeters;
 import io.kagami.broker.clean.RecordRewriter;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.config.DynamicBrokerConfig;
+import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.coordinator.TxnTopic;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
@@ -105,7 +106,7 @@ public final class Broker implements AutoCloseable {
     /** What is read at the start alone; the rest is in {@link #live}. */
     private final BrokerConfig config;
 
-    private final LiveConfig live;
+    private final DynamicBrokerConfig live;
     private final InstantSource clock;
     private final BiConsumer<String, Throwable> fatal;
     private final Deque<Part> started = new ArrayDeque<>();
@@ -123,7 +124,7 @@ public final class Broker implements AutoCloseable {
 
     private Broker(BrokerConfig config, InstantSource clock, BiConsumer<String, Throwable> fatal) {
         this.config = config;
-        this.live = new LiveConfig(config);
+        this.live = new DynamicBrokerConfig(config);
         this.clock = clock;
         this.fatal = fatal;
     }

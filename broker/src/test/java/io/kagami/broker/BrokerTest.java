@@ -3,6 +3,7 @@ package io.kagami.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
@@ -88,7 +89,7 @@ class BrokerTest {
                 "offsets.topic.num.partitions=1",
                 "auto.create.topics.enable=false"));
         lines.addAll(List.of(more));
-        return BrokerConfig.parse(lines, "test.properties");
+        return BrokerConfigReader.parse(lines, "test.properties");
     }
 
     @AfterEach
@@ -523,7 +524,7 @@ class BrokerTest {
         BrokerConfig samePort = config("node.id=1");
         assertThatThrownBy(() -> Broker.start(samePort, InstantSource.system(), (what, failure) -> {}))
                 .hasMessageContaining("another");
-        BrokerConfig taken = BrokerConfig.parse(
+        BrokerConfig taken = BrokerConfigReader.parse(
                 List.of(
                         "log.dirs=" + dir.resolve("other"),
                         "listeners=PLAINTEXT://127.0.0.1:" + port,

@@ -2,6 +2,7 @@ package io.kagami.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
@@ -54,7 +55,7 @@ class ChangedSettingsTest {
                 "num.network.threads=1",
                 "log.retention.ms=-1",
                 "log.retention.check.interval.ms=50");
-        broker = Broker.start(BrokerConfig.parse(lines, "test"), InstantSource.system(), (what, failure) -> {
+        broker = Broker.start(BrokerConfigReader.parse(lines, "test"), InstantSource.system(), (what, failure) -> {
             throw new AssertionError(what, failure);
         });
         client = connect();

@@ -3,6 +3,7 @@ package io.kagami.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
@@ -75,7 +76,7 @@ class LogDirsTest {
                 "metrics.listener=http://127.0.0.1:0",
                 "log.dirs=" + one + "," + two);
         broker = Broker.start(
-                BrokerConfig.parse(lines, "test.properties"),
+                BrokerConfigReader.parse(lines, "test.properties"),
                 InstantSource.system(),
                 (what, failure) -> fatal.set(what + ": " + failure));
         client = new RawClient(broker.addresses().get("PLAINTEXT"));

@@ -1,6 +1,6 @@
 package io.kagami.broker.adopt;
 
-import io.kagami.broker.api.TopicConfigs;
+import io.kagami.broker.config.TopicConfigs;
 import io.kagami.protocol.config.InvalidConfig;
 import io.kagami.protocol.config.PropertiesFile;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.kagami.broker.adopt;
 
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.ConfigFault;
-import io.kagami.broker.api.TopicConfigs;
 import io.kagami.broker.cluster.ClusterReader;
+import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.core.adopt.AdoptionPlan;
 import io.kagami.broker.core.adopt.AdoptionPlan.Row;
 import io.kagami.broker.core.adopt.AdoptionPlan.Verdict;

@@ -1,2 +1,2 @@
-/** Translation between a Kafka message and one call to an owner of state. */
+/** The handler contract and the types that handlers share. Each subpackage serves one family of Kafka requests. */
 package io.kagami.broker.api;

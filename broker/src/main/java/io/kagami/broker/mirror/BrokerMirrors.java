@@ -1,7 +1,7 @@
 package io.kagami.broker.mirror;
 
 import io.kagami.broker.api.Handler;
-import io.kagami.broker.api.MirrorHandler;
+import io.kagami.broker.api.mirrors.MirrorHandler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
@@ -167,7 +167,7 @@ public final class BrokerMirrors implements AutoCloseable {
         return states.phase(topic, partition);
     }
 
-    /** As {@link io.kagami.broker.api.MirroredTopics#beforeGrowth}. */
+    /** As {@link io.kagami.broker.api.admin.MirroredTopics#beforeGrowth}. */
     public CompletionStage<Void> beforeGrowth(TopicImage topic, int count) {
         return topic.mirror() == null
                 ? CompletableFuture.completedFuture(null)

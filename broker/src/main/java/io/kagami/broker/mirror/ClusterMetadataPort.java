@@ -1,7 +1,7 @@
 package io.kagami.broker.mirror;
 
-import io.kagami.broker.api.TopicConfigs;
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
 import io.kagami.broker.core.cluster.OwnTopics;

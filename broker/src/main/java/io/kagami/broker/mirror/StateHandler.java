@@ -1,7 +1,7 @@
 package io.kagami.broker.mirror;
 
 import io.kagami.broker.api.Handler;
-import io.kagami.broker.api.MirrorHandler;
+import io.kagami.broker.api.mirrors.MirrorHandler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.mirror.StoredState;

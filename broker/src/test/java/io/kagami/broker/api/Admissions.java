@@ -7,11 +7,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Mirror configuration checks for handler tests. */
-final class Admissions {
+public final class Admissions {
     private Admissions() {}
 
     /** With a broker's default policy, and the key file in the directory. */
-    static ConfigAdmission in(Path directory) {
+    public static ConfigAdmission in(Path directory) {
         return new ConfigAdmission(new MirrorCredentials(
                 new SecurityPolicy.AllowList(
                         List.of(), directory.resolve("mirror-secrets.key"), List.of(), List.of(), List.of()),

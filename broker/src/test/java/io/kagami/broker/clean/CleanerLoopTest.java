@@ -2,7 +2,7 @@ package io.kagami.broker.clean;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.api.TopicConfigs;
+import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.partition.Cleanable;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;

@@ -3,7 +3,7 @@ package io.kagami.broker.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.broker.api.TopicConfigs;
+import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.TopicImage;

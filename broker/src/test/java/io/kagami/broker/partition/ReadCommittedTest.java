@@ -2,8 +2,8 @@ package io.kagami.broker.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.api.FetchHandler;
-import io.kagami.broker.api.OffsetsHandler;
+import io.kagami.broker.api.fetch.FetchHandler;
+import io.kagami.broker.api.fetch.OffsetsHandler;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.PartitionTableTest.Image;

@@ -1,0 +1,37 @@
+package io.kagami.broker.api;
+
+import io.kagami.broker.coordinator.ShardUnavailable;
+import io.kagami.protocol.Causes;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Combines the results of group and transaction coordinator shards into responses. */
+public final class CoordinatorResponses {
+    private CoordinatorResponses() {}
+
+    /** Maps an unavailable shard to an error response. Any other failure is a bug and propagates. */
+    public static <T extends ApiMessage> CompletionStage<ApiMessage> orElse(
+            CompletionStage<T> reply, Function<Errors, ApiMessage> instead) {
+        return reply.handle((body, failure) -> failure == null ? body : instead.apply(errorOf(failure)));
+    }
+
+    /** @throws CompletionException with the failure, unless it is {@link ShardUnavailable} */
+    public static Errors errorOf(Throwable failure) {
+        Throwable cause = Causes.of(failure);
+        if (cause instanceof ShardUnavailable unavailable) {
+            return unavailable.error();
+        }
+        throw new CompletionException(cause);
+    }
+
+    /** All results in the order of the parts. */
+    public static <T> CompletableFuture<List<T>> join(List<CompletableFuture<T>> parts) {
+        return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
+                .thenApply(done -> parts.stream().map(CompletableFuture::join).toList());
+    }
+}

@@ -1,0 +1,40 @@
+package io.kagami.broker.api.admin;
+
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.core.TopicSelector;
+import java.util.List;
+import java.util.Objects;
+
+/** The topic names that running mirrors would discover. An auto-created topic with such a name would block the mirror topic. Thread-safe. */
+final class AwaitedTopics {
+    /** The compiled filters of the image with this index. */
+    private record Filters(long index, List<TopicSelector> selectors) {}
+
+    private volatile Filters filters = new Filters(Long.MIN_VALUE, List.of());
+
+    boolean contains(ClusterImage image, String name) {
+        Filters current = filters;
+        if (current.index() != image.index()) {
+            current = new Filters(
+                    image.index(),
+                    image.mirrors().values().stream()
+                            .filter(mirror -> isRunning(image, mirror))
+                            .map(mirror -> MirrorConfig.read(mirror.configs()).discovery())
+                            .filter(Objects::nonNull)
+                            .toList());
+            filters = current;
+        }
+        return current.selectors().stream().anyMatch(selector -> selector.matches(name));
+    }
+
+    /** A mirror runs until it has topics and all of them are stopped. */
+    private static boolean isRunning(ClusterImage image, MirrorSpec mirror) {
+        List<TopicImage> topics = image.topics().values().stream()
+                .filter(topic -> mirror.name().equals(topic.mirror()))
+                .toList();
+        return topics.isEmpty() || topics.stream().anyMatch(TopicImage::mirrored);
+    }
+}

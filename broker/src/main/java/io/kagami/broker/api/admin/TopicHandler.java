@@ -1,0 +1,404 @@
+package io.kagami.broker.api.admin;
+
+import io.kagami.broker.api.MetadataErrors;
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.cluster.PartitionRoom;
+import io.kagami.broker.config.TopicConfigs;
+import io.kagami.broker.config.TopicDefaults;
+import io.kagami.broker.coordinator.CoordinatorTopic;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.ClusterRules;
+import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.net.Session;
+import io.kagami.protocol.Request;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableReplicaAssignment;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicConfigs;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
+import org.apache.kafka.common.message.DeleteTopicsResponseData;
+import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * CreateTopics 2-7 and DeleteTopics 1-6 with Kafka 4.4.0's error codes. A partition has one copy, so a replication factor above 1 is
+ * refused with INVALID_REPLICATION_FACTOR as a Kafka of one broker does. A topic of an active mirror is not deleted; the other topics of
+ * the request are. The topics of the coordinators may be made by clients: what the request leaves open is as the broker makes them. The
+ * request's time-out is not used: a change is durable or refused within milliseconds.
+ */
+final class TopicHandler {
+    private static final short DEFAULT = -1;
+    private static final short BROKERS = 1;
+
+    private final Cluster cluster;
+    private final MetadataOptions options;
+    private final MirroredTopics mirrored;
+
+    TopicHandler(Cluster cluster, MetadataOptions options, MirroredTopics mirrored) {
+        this.cluster = cluster;
+        this.mirrored = mirrored;
+        this.options = options;
+    }
+
+    CompletionStage<ApiMessage> create(Request request, Session session) {
+        CreateTopicsRequestData body = (CreateTopicsRequestData) request.body();
+        CreateTopicsResponseData answer = new CreateTopicsResponseData();
+        Set<String> duplicates = new HashSet<>();
+        Set<String> seen = new HashSet<>();
+        ClusterImage image = cluster.image();
+        long partitions = 0;
+        long added = 0;
+        for (CreatableTopic topic : body.topics()) {
+            if (!seen.add(topic.name())) {
+                duplicates.add(topic.name());
+            }
+        }
+        for (CreatableTopic topic : body.topics()) {
+            int count = duplicates.contains(topic.name()) ? 0 : Math.max(0, partitions(topic));
+            partitions += count;
+            added += image.topics().containsKey(topic.name()) ? 0 : count;
+        }
+        Optional<Refusal> noRoom = PartitionRoom.forClient(image, added);
+
+        List<CompletableFuture<CreatableTopicResult>> results = new ArrayList<>();
+        for (CreatableTopic topic : body.topics()) {
+            if (duplicates.contains(topic.name())) {
+                continue;
+            }
+            results.add(
+                    partitions > ClusterRules.PARTITIONS_MAX
+                            ? CompletableFuture.completedFuture(failed(
+                                    topic.name(),
+                                    Errors.POLICY_VIOLATION,
+                                    "Excessively large number of partitions per request."))
+                            : create(topic, noRoom, body.validateOnly()));
+        }
+        return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
+                .thenApply(done -> {
+                    results.forEach(result -> answer.topics().add(result.join()));
+                    duplicates.forEach(
+                            name -> answer.topics().add(failed(name, Errors.INVALID_REQUEST, "Duplicate topic name.")));
+                    return answer;
+                });
+    }
+
+    private CompletableFuture<CreatableTopicResult> create(
+            CreatableTopic topic, Optional<Refusal> noRoom, boolean validateOnly) {
+        String name = topic.name();
+        Map<String, String> configs =
+                new HashMap<>(coordinators(name).map(CoordinatorTopic::configs).orElse(Map.of()));
+        topic.configs().forEach(config -> configs.put(config.name(), config.value()));
+        Optional<Refusal> refusal = ClusterRules.checkNewName(cluster.image(), name)
+                .or(() -> badConfigs(topic, configs))
+                .or(() -> counts(topic))
+                .or(() -> OwnTopics.refusal(name, configs))
+                .or(() -> tooManyReplicas(topic))
+                .or(() -> noRoom);
+        if (refusal.isPresent()) {
+            return CompletableFuture.completedFuture(failed(name, refusal.get()));
+        }
+        int partitions = partitions(topic);
+        if (validateOnly) {
+            return CompletableFuture.completedFuture(created(name, Uuid.ZERO_UUID, partitions, configs));
+        }
+        return cluster.createTopic(
+                        name, Uuid.ZERO_UUID, Collections.nCopies(partitions, 0), configs, null, Uuid.ZERO_UUID)
+                .handle((image, failure) -> failure == null
+                        ? created(name, idOf(image, name), partitions, configs)
+                        : failed(name, MetadataErrors.refusalIn(failure)))
+                .toCompletableFuture();
+    }
+
+    private Optional<CoordinatorTopic> coordinators(String name) {
+        return Optional.ofNullable(options.coordinators().get(name));
+    }
+
+    private int partitions(CreatableTopic topic) {
+        if (!topic.assignments().isEmpty()) {
+            return topic.assignments().size();
+        }
+        return topic.numPartitions() == DEFAULT
+                ? coordinators(topic.name()).map(CoordinatorTopic::partitions).orElse(options.numPartitions())
+                : topic.numPartitions();
+    }
+
+    private static Uuid idOf(ClusterImage image, String name) {
+        return image.topics().get(name).id();
+    }
+
+    private Optional<Refusal> counts(CreatableTopic topic) {
+        if (OwnTopics.reserved(topic.name())) {
+            return refuse(Errors.INVALID_REQUEST, "Creation of internal topic " + topic.name() + " is prohibited.");
+        }
+        if (!topic.assignments().isEmpty()) {
+            return assignment(topic);
+        }
+        short factor =
+                topic.replicationFactor() == DEFAULT ? options.defaultReplicationFactor() : topic.replicationFactor();
+        if (factor <= 0) {
+            return refuse(
+                    Errors.INVALID_REPLICATION_FACTOR,
+                    "Replication factor must be larger than 0, or -1 to use the default value.");
+        }
+        if (topic.numPartitions() == 0 || topic.numPartitions() < DEFAULT) {
+            return refuse(Errors.INVALID_PARTITIONS, "Number of partitions was set to an invalid non-positive value.");
+        }
+        return Optional.empty();
+    }
+
+    /** Asked last, as Kafka does: it is the placement that fails. */
+    private Optional<Refusal> tooManyReplicas(CreatableTopic topic) {
+        short factor =
+                topic.replicationFactor() == DEFAULT && topic.assignments().isEmpty()
+                        ? options.defaultReplicationFactor()
+                        : topic.replicationFactor();
+        if (factor > BROKERS) {
+            return refuse(
+                    Errors.INVALID_REPLICATION_FACTOR,
+                    "Unable to replicate the partition " + factor + " time(s): The target replication factor of "
+                            + factor + " cannot be reached because only " + BROKERS
+                            + " broker(s) are registered or some"
+                            + " brokers have all their log directories cordoned.");
+        }
+        return Optional.empty();
+    }
+
+    private Optional<Refusal> assignment(CreatableTopic topic) {
+        if (topic.replicationFactor() != DEFAULT) {
+            return refuse(
+                    Errors.INVALID_REQUEST,
+                    "A manual partition assignment was specified, but replication factor was not set to -1.");
+        }
+        if (topic.numPartitions() != DEFAULT) {
+            return refuse(
+                    Errors.INVALID_REQUEST,
+                    "A manual partition assignment was specified, but numPartitions was not set to -1.");
+        }
+        Set<Integer> partitions = new HashSet<>();
+        for (CreatableReplicaAssignment one : topic.assignments()) {
+            if (!partitions.add(one.partitionIndex())) {
+                return refuse(
+                        Errors.INVALID_REPLICA_ASSIGNMENT,
+                        "Found multiple manual partition assignments for partition " + one.partitionIndex());
+            }
+            Refusal problem = assignment(one.brokerIds(), cluster.nodeId());
+            if (problem != null) {
+                return Optional.of(problem);
+            }
+        }
+        for (int p = 0; p < partitions.size(); p++) {
+            if (!partitions.contains(p)) {
+                return refuse(
+                        Errors.INVALID_REPLICA_ASSIGNMENT,
+                        "partitions should be a consecutive 0-based integer sequence");
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Null, or why a partition can't have these replicas. */
+    static Refusal assignment(List<Integer> brokerIds, int nodeId) {
+        String unfit = unfit(brokerIds, nodeId);
+        return unfit == null
+                ? null
+                : new Refusal(
+                        Errors.INVALID_REPLICA_ASSIGNMENT.code(), "The manual partition assignment includes " + unfit);
+    }
+
+    private static String unfit(List<Integer> brokerIds, int nodeId) {
+        Set<Integer> brokers = new HashSet<>();
+        for (int broker : brokerIds) {
+            if (broker != nodeId) {
+                return "broker " + broker + ", but no such broker is registered.";
+            }
+            if (!brokers.add(broker)) {
+                return "the broker " + broker + " more than once.";
+            }
+        }
+        return brokerIds.isEmpty() ? "an empty replica list." : null;
+    }
+
+    private static Optional<Refusal> badConfigs(CreatableTopic topic, Map<String, String> configs) {
+        List<String> nulls = topic.configs().stream()
+                .filter(config -> config.value() == null)
+                .map(CreatableTopicConfig::name)
+                .toList();
+        if (!nulls.isEmpty()) {
+            return refuse(
+                    Errors.INVALID_CONFIG, "Null value not supported for topic configs: " + String.join(",", nulls));
+        }
+        return TopicConfigs.problem(configs).map(problem -> new Refusal(Errors.INVALID_CONFIG.code(), problem));
+    }
+
+    private CreatableTopicResult created(String name, Uuid id, int partitions, Map<String, String> configs) {
+        TopicDefaults defaults = TopicDefaults.of(cluster, options);
+        List<CreatableTopicConfigs> shown = TopicConfigs.names(configs).stream()
+                .map(key -> new CreatableTopicConfigs()
+                        .setName(key)
+                        .setValue(defaults.value(key, configs))
+                        .setReadOnly(false)
+                        .setConfigSource(defaults.source(key, configs).id())
+                        .setIsSensitive(false))
+                .toList();
+        return new CreatableTopicResult()
+                .setName(name)
+                .setTopicId(id)
+                .setErrorMessage(null)
+                .setNumPartitions(partitions)
+                .setReplicationFactor(BROKERS)
+                .setConfigs(shown);
+    }
+
+    private static CreatableTopicResult failed(String name, Errors error, String message) {
+        return failed(name, new Refusal(error.code(), message));
+    }
+
+    private static CreatableTopicResult failed(String name, Refusal refusal) {
+        return new CreatableTopicResult()
+                .setName(name)
+                .setErrorCode(refusal.errorCode())
+                .setErrorMessage(refusal.message());
+    }
+
+    CompletionStage<ApiMessage> delete(Request request, Session session) {
+        DeleteTopicsRequestData body = (DeleteTopicsRequestData) request.body();
+        List<DeleteTopicState> asked = new ArrayList<>(body.topics());
+        body.topicNames().forEach(name -> asked.add(new DeleteTopicState().setName(name)));
+        if (!options.deleteTopics()) {
+            return CompletableFuture.completedFuture(
+                    deletionDisabled(asked, request.header().requestApiVersion()));
+        }
+        ClusterImage image = cluster.image();
+        Map<Object, Integer> times = new HashMap<>();
+        asked.stream()
+                .filter(topic -> !malformed(topic))
+                .forEach(topic -> times.merge(subject(topic), 1, Integer::sum));
+        DeleteTopicsResponseData answer = new DeleteTopicsResponseData();
+        Set<Object> answered = new HashSet<>();
+        List<CompletableFuture<DeletableTopicResult>> results = new ArrayList<>();
+        for (DeleteTopicState topic : asked) {
+            if (malformed(topic)) {
+                results.add(refused(
+                        topic,
+                        topic.topicId(),
+                        Errors.INVALID_REQUEST,
+                        topic.name() != null
+                                ? "You may not specify both topic name and topic id."
+                                : "Neither topic name nor id were specified."));
+            } else if (answered.add(subject(topic))) {
+                delete(topic, image, times).ifPresent(results::add);
+            }
+        }
+        return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
+                .thenApply(done -> {
+                    results.forEach(result -> answer.responses().add(result.join()));
+                    return answer;
+                });
+    }
+
+    private static DeleteTopicsResponseData deletionDisabled(List<DeleteTopicState> asked, short version) {
+        Errors error = version < 3 ? Errors.INVALID_REQUEST : Errors.TOPIC_DELETION_DISABLED;
+        DeleteTopicsResponseData answer = new DeleteTopicsResponseData();
+        asked.forEach(topic ->
+                answer.responses().add(deleted(topic.name(), topic.topicId(), new Refusal(error.code(), null))));
+        return answer;
+    }
+
+    private CompletableFuture<DeletableTopicResult> delete(TopicImage topic) {
+        Refusal refusal = null;
+        if (OwnTopics.reserved(topic.name())) {
+            refusal = new Refusal(
+                    Errors.INVALID_TOPIC_EXCEPTION.code(),
+                    "Topic '" + topic.name() + "' holds what this cluster's mirrors know: it is not deleted.");
+        } else if (mirrored.stopping(topic)) {
+            refusal = new Refusal(
+                    Errors.INVALID_REQUEST.code(),
+                    "Topic '" + topic.name() + "' belongs to the mirror '" + topic.mirror()
+                            + "', whose stop has not ended yet: try again when it has.");
+        }
+        if (refusal != null) {
+            return CompletableFuture.completedFuture(deleted(topic.name(), topic.id(), refusal));
+        }
+        return cluster.deleteTopic(topic.id())
+                .handle((image, failure) ->
+                        deleted(topic.name(), topic.id(), failure == null ? null : MetadataErrors.refusalIn(failure)))
+                .toCompletableFuture();
+    }
+
+    private static Object subject(DeleteTopicState topic) {
+        return topic.name() != null ? topic.name() : topic.topicId();
+    }
+
+    /** Whether it does not have the one or the other. */
+    private static boolean malformed(DeleteTopicState topic) {
+        return (topic.name() == null) == topic.topicId().equals(Uuid.ZERO_UUID);
+    }
+
+    /**
+     * @param times how often each name and each id is in the request
+     * @return empty when the answer for the topic's name says it all
+     */
+    private Optional<CompletableFuture<DeletableTopicResult>> delete(
+            DeleteTopicState topic, ClusterImage image, Map<Object, Integer> times) {
+        boolean byName = topic.name() != null;
+        if (times.get(subject(topic)) > 1) {
+            return Optional.of(refused(
+                    topic,
+                    topic.topicId(),
+                    Errors.INVALID_REQUEST,
+                    byName ? "Duplicate topic name." : "Duplicate topic id."));
+        }
+        Optional<TopicImage> found =
+                byName ? Optional.ofNullable(image.topics().get(topic.name())) : image.topic(topic.topicId());
+        if (found.isEmpty()) {
+            Errors error = byName ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.UNKNOWN_TOPIC_ID;
+            return Optional.of(refused(topic, topic.topicId(), error, error.message()));
+        }
+        // who names a topic in both ways may have meant two: it stays
+        if (byName && times.containsKey(found.get().id())) {
+            return Optional.of(refused(
+                    topic,
+                    found.get().id(),
+                    Errors.INVALID_REQUEST,
+                    "The provided topic name maps to an ID that was already supplied."));
+        }
+        return !byName && times.getOrDefault(found.get().name(), 0) == 1
+                ? Optional.empty()
+                : Optional.of(delete(found.get()));
+    }
+
+    private static CompletableFuture<DeletableTopicResult> refused(
+            DeleteTopicState topic, Uuid id, Errors error, String message) {
+        return CompletableFuture.completedFuture(deleted(topic.name(), id, new Refusal(error.code(), message)));
+    }
+
+    private static DeletableTopicResult deleted(String name, Uuid id, Refusal refusal) {
+        DeletableTopicResult result = new DeletableTopicResult().setName(name).setTopicId(id);
+        if (refusal != null) {
+            result.setErrorCode(refusal.errorCode()).setErrorMessage(refusal.message());
+        }
+        return result;
+    }
+
+    private static Optional<Refusal> refuse(Errors error, String message) {
+        return Optional.of(new Refusal(error.code(), message));
+    }
+}

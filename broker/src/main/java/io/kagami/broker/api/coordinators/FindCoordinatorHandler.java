@@ -1,0 +1,91 @@
+package io.kagami.broker.api.coordinators;
+
+import io.kagami.broker.api.Handler;
+import io.kagami.broker.api.HostPort;
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.GroupCoordinator;
+import io.kagami.broker.coordinator.TxnCoordinator;
+import io.kagami.broker.net.Session;
+import io.kagami.protocol.Request;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * FindCoordinator 0-6. Groups and transactional ids: this broker, once the topic of their coordinator exists, which the first question creates.
+ * Share groups have no coordinator here and get INVALID_REQUEST with a sentence: any retriable code would make clients ask for ever.
+ */
+final class FindCoordinatorHandler implements Handler {
+    private static final short BATCHED_FROM = 4;
+    private static final byte GROUP = 0;
+    private static final byte TRANSACTION = 1;
+    private static final byte SHARE = 2;
+
+    private final Cluster cluster;
+    private final GroupCoordinator coordinator;
+    private final TxnCoordinator transactions;
+    private final Function<String, HostPort> advertised;
+
+    FindCoordinatorHandler(
+            Cluster cluster,
+            GroupCoordinator coordinator,
+            TxnCoordinator transactions,
+            Function<String, HostPort> advertised) {
+        this.transactions = transactions;
+        this.cluster = cluster;
+        this.coordinator = coordinator;
+        this.advertised = advertised;
+    }
+
+    @Override
+    public CompletionStage<ApiMessage> handle(Request request, Session session) {
+        FindCoordinatorRequestData body = (FindCoordinatorRequestData) request.body();
+        List<String> keys = request.version() >= BATCHED_FROM ? body.coordinatorKeys() : List.of(body.key());
+        HostPort address = advertised.apply(session.listener());
+        boolean known = body.keyType() == GROUP || body.keyType() == TRANSACTION;
+        if (!known || keys.isEmpty()) {
+            return CompletableFuture.completedFuture(answer(request.version(), keys, body.keyType(), address));
+        }
+        return (body.keyType() == GROUP ? coordinator.ensureTopic() : transactions.ensureTopic())
+                .handle((done, failure) -> answer(request.version(), keys, body.keyType(), address));
+    }
+
+    private ApiMessage answer(short version, List<String> keys, byte type, HostPort address) {
+        List<Coordinator> rows =
+                keys.stream().map(key -> row(key, type, address)).toList();
+        FindCoordinatorResponseData reply = new FindCoordinatorResponseData();
+        if (version >= BATCHED_FROM) {
+            return reply.setCoordinators(rows);
+        }
+        Coordinator only = rows.get(0);
+        boolean found = only.errorCode() == Errors.NONE.code();
+        return reply.setErrorCode(only.errorCode())
+                .setErrorMessage(found ? Errors.NONE.message() : only.errorMessage())
+                .setNodeId(only.nodeId())
+                .setHost(only.host())
+                .setPort(only.port());
+    }
+
+    private Coordinator row(String key, byte type, HostPort address) {
+        Coordinator row =
+                new Coordinator().setKey(key).setNodeId(-1).setHost("").setPort(-1);
+        if (type == SHARE) {
+            return row.setErrorCode(Errors.INVALID_REQUEST.code())
+                    .setErrorMessage("This broker has no share groups: use a consumer group.");
+        }
+        if (type != GROUP && type != TRANSACTION) {
+            return row.setErrorCode(Errors.INVALID_REQUEST.code()).setErrorMessage(Errors.INVALID_REQUEST.message());
+        }
+        if (!(type == GROUP ? coordinator.hosts(key) : transactions.hosts(key))) {
+            return row.setErrorCode(Errors.COORDINATOR_NOT_AVAILABLE.code())
+                    .setErrorMessage(Errors.COORDINATOR_NOT_AVAILABLE.message());
+        }
+        return row.setNodeId(cluster.nodeId()).setHost(address.host()).setPort(address.port());
+    }
+}

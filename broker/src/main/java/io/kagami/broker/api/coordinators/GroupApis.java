@@ -1,0 +1,134 @@
+package io.kagami.broker.api.coordinators;
+
+import io.kagami.broker.api.Handler;
+import io.kagami.broker.api.groups.CommitHandler;
+import io.kagami.broker.api.groups.ConsumerGroupHandler;
+import io.kagami.broker.api.groups.GroupHandler;
+import io.kagami.broker.api.transactions.ProducerIds;
+import io.kagami.broker.api.transactions.TransactionAdminHandler;
+import io.kagami.broker.api.transactions.TransactionHandler;
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.CoordinatorGroups;
+import io.kagami.broker.coordinator.GroupCoordinator;
+import io.kagami.broker.coordinator.TxnCoordinator;
+import io.kagami.broker.core.group.OffsetRetention;
+import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.time.Clocks;
+import io.kagami.mirror.ports.LocalGroups;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/** The group and the transaction family, wired: who answers which api key. */
+public final class GroupApis implements AutoCloseable {
+    private final GroupCoordinator coordinator;
+    private final TxnCoordinator transactions;
+    private final Map<Short, Handler> handlers;
+
+    private GroupApis(GroupCoordinator coordinator, TxnCoordinator transactions, Map<Short, Handler> handlers) {
+        this.coordinator = coordinator;
+        this.transactions = transactions;
+        this.handlers = handlers;
+    }
+
+    /** As the other, with Kafka's defaults for transactions. */
+    public static GroupApis start(Cluster cluster, Partitions partitions, GroupOptions options, InstantSource clock) {
+        GroupApis apis = start(cluster, partitions, options, TxnOptions.DEFAULT, Clocks.of(clock));
+        apis.openTransactions();
+        return apis;
+    }
+
+    /** Starts to load the groups; {@link #openTransactions} must follow. */
+    public static GroupApis start(
+            Cluster cluster, Partitions partitions, GroupOptions options, TxnOptions txnOptions, Clocks clocks) {
+        GroupCoordinator coordinator = GroupCoordinator.start(
+                cluster,
+                partitions,
+                options.topic(),
+                options.limits(),
+                options.consumers(),
+                options.expiryMs(),
+                clocks);
+        TxnCoordinator transactions =
+                new TxnCoordinator(cluster, partitions, coordinator, txnOptions.topic(), txnOptions.limits(), clocks);
+        GroupHandler groups = new GroupHandler(coordinator);
+        ConsumerGroupHandler consumers = new ConsumerGroupHandler(coordinator);
+        CommitHandler commits = new CommitHandler(cluster, coordinator);
+        TransactionHandler producers =
+                new TransactionHandler(transactions, coordinator, commits, partitions, new ProducerIds(cluster));
+        TransactionAdminHandler admin = new TransactionAdminHandler(transactions, partitions, clocks.wall());
+        FindCoordinatorHandler find =
+                new FindCoordinatorHandler(cluster, coordinator, transactions, options.advertised());
+        return new GroupApis(
+                coordinator,
+                transactions,
+                Map.ofEntries(
+                        Map.entry(ApiKeys.FIND_COORDINATOR.id, find),
+                        Map.entry(ApiKeys.JOIN_GROUP.id, groups::join),
+                        Map.entry(ApiKeys.SYNC_GROUP.id, groups::sync),
+                        Map.entry(ApiKeys.HEARTBEAT.id, groups::heartbeat),
+                        Map.entry(ApiKeys.LEAVE_GROUP.id, groups::leave),
+                        Map.entry(ApiKeys.LIST_GROUPS.id, groups::list),
+                        Map.entry(ApiKeys.DESCRIBE_GROUPS.id, groups::describe),
+                        Map.entry(ApiKeys.DELETE_GROUPS.id, groups::delete),
+                        Map.entry(ApiKeys.CONSUMER_GROUP_HEARTBEAT.id, consumers::heartbeat),
+                        Map.entry(ApiKeys.CONSUMER_GROUP_DESCRIBE.id, consumers::describe),
+                        Map.entry(ApiKeys.OFFSET_COMMIT.id, commits::commit),
+                        Map.entry(ApiKeys.OFFSET_FETCH.id, commits::fetch),
+                        Map.entry(ApiKeys.OFFSET_DELETE.id, commits::delete),
+                        Map.entry(ApiKeys.INIT_PRODUCER_ID.id, producers::init),
+                        Map.entry(ApiKeys.ADD_PARTITIONS_TO_TXN.id, producers::addPartitions),
+                        Map.entry(ApiKeys.ADD_OFFSETS_TO_TXN.id, producers::addOffsets),
+                        Map.entry(ApiKeys.END_TXN.id, producers::end),
+                        Map.entry(ApiKeys.TXN_OFFSET_COMMIT.id, producers::commitOffsets),
+                        Map.entry(ApiKeys.WRITE_TXN_MARKERS.id, admin::writeMarkers),
+                        Map.entry(ApiKeys.DESCRIBE_PRODUCERS.id, admin::producers),
+                        Map.entry(ApiKeys.DESCRIBE_TRANSACTIONS.id, admin::describe),
+                        Map.entry(ApiKeys.LIST_TRANSACTIONS.id, admin::list)));
+    }
+
+    /** As {@link TxnCoordinator#open}. */
+    public void openTransactions() {
+        transactions.open();
+    }
+
+    /** For a broker that lives as long as the process: see {@link #start}. */
+    public static Map<Short, Handler> handlers(
+            Cluster cluster, Partitions partitions, GroupOptions options, InstantSource clock) {
+        return start(cluster, partitions, options, clock).handlers();
+    }
+
+    public Map<Short, Handler> handlers() {
+        return handlers;
+    }
+
+    /** Who lets transactional records in. */
+    public TxnCoordinator transactions() {
+        return transactions;
+    }
+
+    /** Groups as the mirrors see them. */
+    public LocalGroups local() {
+        return new CoordinatorGroups(coordinator);
+    }
+
+    /** Lets the mirrors delay the expiry of committed offsets. */
+    public void retainOffsets(OffsetRetention mirrors) {
+        coordinator.retainOffsets(mirrors);
+    }
+
+    /** What of the groups and transactions is not available, a sentence each. Any thread. */
+    public List<String> troubles() {
+        return Stream.concat(coordinator.troubles().stream(), transactions.troubles().stream())
+                .toList();
+    }
+
+    /** Before the partitions close. */
+    @Override
+    public void close() {
+        transactions.close();
+        coordinator.close();
+    }
+}

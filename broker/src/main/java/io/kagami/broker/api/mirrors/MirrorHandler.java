@@ -1,0 +1,387 @@
+package io.kagami.broker.api.mirrors;
+
+import io.kagami.broker.api.Handler;
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.config.MirrorAlteration;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.net.Session;
+import io.kagami.mirror.ConfigAdmission;
+import io.kagami.mirror.MirrorEngine;
+import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.core.Drain;
+import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorListing;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.MirroredCut;
+import io.kagami.protocol.MirrorMessages.MirroredPosition;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.PrivateMessage;
+import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.Request;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The private mirror RPCs, version 0: Create-, Alter-, Delete-, Start-, Stop-, Pause-, Resume-, Recover-, List- and DescribeClusterMirrors. A request whose
+ * topics partly fail answers with error NONE and the topics' own errors; one that fails as a whole has the error at the top. Not yet: rights.
+ */
+public final class MirrorHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(MirrorHandler.class);
+
+    private final Cluster cluster;
+    private final MirrorEngine engine;
+    private final ConfigAdmission admission;
+    private final Predicate<TopicImage> stopped;
+
+    /** @param stopped whether a topic's stop has ended in all its partitions; may be {@link Refused} while that is not known */
+    public MirrorHandler(
+            Cluster cluster, MirrorEngine engine, ConfigAdmission admission, Predicate<TopicImage> stopped) {
+        this.admission = admission;
+        this.cluster = cluster;
+        this.engine = engine;
+        this.stopped = stopped;
+    }
+
+    /** By api key. */
+    public Map<Short, Handler> handlers() {
+        Map<Short, Handler> handlers = new HashMap<>();
+        handlers.put(PrivateApi.CREATE_CLUSTER_MIRROR.key(), changing(PrivateApi.CREATE_CLUSTER_MIRROR, this::create));
+        handlers.put(PrivateApi.ALTER_CLUSTER_MIRROR.key(), changing(PrivateApi.ALTER_CLUSTER_MIRROR, this::alter));
+        handlers.put(PrivateApi.DELETE_CLUSTER_MIRROR.key(), changing(PrivateApi.DELETE_CLUSTER_MIRROR, this::delete));
+        handlers.put(
+                PrivateApi.START_MIRROR_TOPICS.key(),
+                topics(
+                        PrivateApi.START_MIRROR_TOPICS,
+                        EnumSet.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY, Permit.DRY_RUN),
+                        engine::start));
+        handlers.put(PrivateApi.STOP_MIRROR_TOPICS.key(), changing(PrivateApi.STOP_MIRROR_TOPICS, this::stop));
+        handlers.put(
+                PrivateApi.PAUSE_MIRROR_TOPICS.key(),
+                topics(
+                        PrivateApi.PAUSE_MIRROR_TOPICS,
+                        EnumSet.noneOf(Permit.class),
+                        (mirror, topics, exclude, permits) -> engine.pause(mirror, topics, exclude)));
+        handlers.put(
+                PrivateApi.RESUME_MIRROR_TOPICS.key(),
+                topics(
+                        PrivateApi.RESUME_MIRROR_TOPICS,
+                        EnumSet.noneOf(Permit.class),
+                        (mirror, topics, exclude, permits) -> engine.resume(mirror, topics, exclude)));
+        handlers.put(
+                PrivateApi.RECOVER_MIRROR_TOPICS.key(),
+                topics(
+                        PrivateApi.RECOVER_MIRROR_TOPICS,
+                        EnumSet.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY, Permit.ACCEPT_CONFIG),
+                        engine::recover));
+        handlers.put(PrivateApi.LIST_CLUSTER_MIRRORS.key(), this::list);
+        handlers.put(PrivateApi.DESCRIBE_CLUSTER_MIRRORS.key(), this::describe);
+        return handlers;
+    }
+
+    private interface TopicsCall {
+        CompletionStage<List<TopicResult>> run(
+                String mirror, List<String> topics, List<String> exclude, Set<Permit> permits);
+    }
+
+    private Handler topics(PrivateApi api, Set<Permit> possible, TopicsCall call) {
+        return changing(api, body -> {
+            MirrorTopicsRequest request = withTopics(body);
+            return call.run(
+                            request.mirror(),
+                            request.topics(),
+                            request.exclude(),
+                            permits(api, request.options(), possible))
+                    .thenApply(results -> sorted(results, List.of()));
+        });
+    }
+
+    private CompletionStage<MirrorResponse> stop(Body body) {
+        MirrorTopicsRequest request = withTopics(body);
+        List<String> options = new ArrayList<>();
+        long timeoutMs = Drain.WAIT_MS;
+        for (String option : request.options()) {
+            if (option.matches(MirrorTopicsRequest.TIMEOUT_OPTION + "\\d{1,9}")) {
+                timeoutMs = Long.parseLong(option.substring(MirrorTopicsRequest.TIMEOUT_OPTION.length()));
+            } else {
+                options.add(option);
+            }
+        }
+        Set<Permit> permits =
+                permits(PrivateApi.STOP_MIRROR_TOPICS, options, EnumSet.of(Permit.FORCE, Permit.DRAIN, Permit.DRY_RUN));
+        return engine.stop(request.mirror(), new StopRequest(request.topics(), request.exclude(), permits, timeoutMs))
+                .thenApply(response -> sorted(response.topics(), response.warnings()));
+    }
+
+    private static MirrorTopicsRequest withTopics(Body body) {
+        MirrorTopicsRequest request = (MirrorTopicsRequest) body;
+        if (request.topics().isEmpty()) {
+            throw new Refused(Errors.INVALID_REQUEST.code(), "No topics were named: give names, patterns or all.");
+        }
+        return request;
+    }
+
+    private static MirrorResponse sorted(List<TopicResult> results, List<String> warnings) {
+        return new MirrorResponse(
+                (short) 0,
+                null,
+                results.stream()
+                        .sorted(Comparator.comparing(TopicResult::topic))
+                        .toList(),
+                warnings);
+    }
+
+    private static Set<Permit> permits(PrivateApi api, List<String> options, Set<Permit> possible) {
+        Set<Permit> permits = EnumSet.noneOf(Permit.class);
+        for (String option : options) {
+            Permit permit;
+            try {
+                permit = Permit.of(option);
+            } catch (IllegalArgumentException e) {
+                throw new Refused(Errors.INVALID_REQUEST.code(), e.getMessage());
+            }
+            if (!possible.contains(permit)) {
+                throw new Refused(
+                        Errors.INVALID_REQUEST.code(), "\"" + option + "\" is no option of " + api.wireName());
+            }
+            permits.add(permit);
+        }
+        return permits;
+    }
+
+    /** A refusal becomes an answer; anything else is a bug and stays one, but it is answered. */
+    private static Handler changing(PrivateApi api, Function<Body, CompletionStage<MirrorResponse>> work) {
+        return (request, session) -> {
+            CompletionStage<MirrorResponse> outcome;
+            try {
+                outcome = work.apply(body(request));
+            } catch (Refused e) {
+                outcome = CompletableFuture.failedFuture(e);
+            }
+            return outcome.exceptionally(failure -> refused(api, failure))
+                    .thenApply(answer -> (ApiMessage) PrivateMessages.response(api, answer));
+        };
+    }
+
+    private static Body body(Request request) {
+        return ((PrivateMessage) request.body()).body();
+    }
+
+    private static MirrorResponse refused(PrivateApi api, Throwable failure) {
+        Refused refused = refusal(api, failure);
+        return new MirrorResponse(refused.errorCode(), refused.getMessage(), List.of(), List.of());
+    }
+
+    private static Refused refusal(PrivateApi api, Throwable failure) {
+        Throwable cause = Causes.of(failure);
+        if (cause instanceof Refused refused) {
+            return refused;
+        }
+        // mostly the source: what it said is the best answer there is
+        LOG.atWarn()
+                .addKeyValue("api", api)
+                .addKeyValue("reason", cause.toString())
+                .log("A mirror request failed");
+        String text = cause.getMessage() == null ? cause.toString() : cause.getMessage();
+        return new Refused(
+                cause instanceof java.io.IOException
+                        ? Errors.NETWORK_EXCEPTION.code()
+                        : Errors.UNKNOWN_SERVER_ERROR.code(),
+                text);
+    }
+
+    private CompletionStage<MirrorResponse> create(Body body) {
+        CreateClusterMirrorRequest request = (CreateClusterMirrorRequest) body;
+        return admission.inOrder(() -> {
+            ConfigAdmission.Admitted admitted = admission.admit(request.mirror(), Map.of(), request.configs(), false);
+            return cluster.createMirror(request.mirror(), admitted.changes())
+                    .thenApply(image -> new MirrorResponse((short) 0, null, List.of(), admitted.warnings()));
+        });
+    }
+
+    private CompletionStage<MirrorResponse> alter(Body body) {
+        AlterClusterMirrorRequest request = (AlterClusterMirrorRequest) body;
+        return new MirrorAlteration(cluster, admission)
+                .alter(
+                        request.mirror(),
+                        (keys, now, changes) -> {
+                            changes.putAll(request.changes());
+                            return Optional.empty();
+                        },
+                        false)
+                .thenApply(result -> new MirrorResponse(
+                        result == null ? 0 : result.errorCode(),
+                        result == null ? null : result.message(),
+                        List.of(),
+                        List.of()));
+    }
+
+    private CompletionStage<MirrorResponse> delete(Body body) {
+        String mirror = ((DeleteClusterMirrorRequest) body).mirror();
+        ClusterImage image = cluster.image();
+        if (!image.mirrors().containsKey(mirror)) {
+            throw unknown(mirror);
+        }
+        for (TopicImage topic : image.topics().values()) {
+            if (mirror.equals(topic.mirror()) && !stopped.test(topic)) {
+                throw new Refused(
+                        MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code(),
+                        "Topic '" + topic.name() + "' of the mirror '" + mirror + "' is not stopped: stop it first.");
+            }
+        }
+        return cluster.deleteMirror(mirror)
+                .thenApply(done -> new MirrorResponse((short) 0, null, List.of(), List.of()));
+    }
+
+    private CompletionStage<ApiMessage> list(Request request, Session session) {
+        ClusterImage image = cluster.image();
+        List<CompletableFuture<MirrorListing>> listings = new ArrayList<>();
+        for (MirrorSpec spec : image.mirrors().values()) {
+            long topics = image.topics().values().stream()
+                    .filter(topic -> spec.name().equals(topic.mirror()))
+                    .count();
+            listings.add(engine.describe(spec.name(), false)
+                    .handle((described, failure) -> new MirrorListing(
+                            spec.name(),
+                            (int) topics,
+                            spec.sourceClusterId(),
+                            spec.configs().getOrDefault("bootstrap.servers", ""),
+                            failure == null ? described.sourceStatus() : Causes.rootMessage(failure)))
+                    .toCompletableFuture());
+        }
+        return CompletableFuture.allOf(listings.toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> PrivateMessages.response(
+                        PrivateApi.LIST_CLUSTER_MIRRORS,
+                        new ListClusterMirrorsResponse(
+                                (short) 0,
+                                null,
+                                listings.stream()
+                                        .map(CompletableFuture::join)
+                                        .sorted(Comparator.comparing(MirrorListing::mirror))
+                                        .toList())));
+    }
+
+    private CompletionStage<ApiMessage> describe(Request request, Session session) {
+        DescribeClusterMirrorsRequest question = (DescribeClusterMirrorsRequest) body(request);
+        List<String> asked = question.mirrors();
+        List<String> names =
+                new ArrayList<>(asked.isEmpty() ? cluster.image().mirrors().keySet() : asked);
+        names.sort(null);
+        List<CompletableFuture<MirrorDescription>> descriptions = new ArrayList<>();
+        for (String name : names) {
+            descriptions.add(describeOne(name, question)
+                    .exceptionally(failure -> notDescribed(name, failure))
+                    .toCompletableFuture());
+        }
+        return CompletableFuture.allOf(descriptions.toArray(CompletableFuture<?>[]::new))
+                .thenCompose(all -> remembered(question))
+                .thenApply(remembered -> new DescribeClusterMirrorsResponse(
+                        (short) 0,
+                        null,
+                        cluster.image().clusterId(),
+                        descriptions.stream().map(CompletableFuture::join).toList(),
+                        remembered.stream()
+                                .flatMap(each -> each.position().stream())
+                                .toList(),
+                        remembered.stream()
+                                .flatMap(each -> each.cuts().stream())
+                                .toList()))
+                // without its positions the answer would say that there are none
+                .exceptionally(failure -> {
+                    Refused refused = refusal(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, failure);
+                    return new DescribeClusterMirrorsResponse(refused.errorCode(), refused.getMessage(), List.of());
+                })
+                .thenApply(answer -> PrivateMessages.response(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, answer));
+    }
+
+    private CompletionStage<MirrorDescription> describeOne(String name, DescribeClusterMirrorsRequest request) {
+        return request.checkSource()
+                ? engine.checkSource(name).thenCompose(check -> engine.describe(name, request.withPartitions())
+                        .thenApply(described -> described.with(check)))
+                : engine.describe(name, request.withPartitions());
+    }
+
+    /** Of one partition. */
+    private record Remembered(Optional<MirroredPosition> position, List<MirroredCut> cuts) {}
+
+    /** Where mirrors of these topics from that cluster ended here, and what was cut here. */
+    private CompletionStage<List<Remembered>> remembered(DescribeClusterMirrorsRequest question) {
+        if (question.sourceClusterId() == null || question.topicIds().isEmpty()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        Set<Uuid> ids = Set.copyOf(question.topicIds());
+        List<CompletableFuture<Remembered>> lookups = new ArrayList<>();
+        for (TopicImage topic : cluster.image().topics().values()) {
+            for (int p = 0; ids.contains(topic.id()) && p < topic.partitions(); p++) {
+                int partition = p;
+                lookups.add(engine.memory(question.sourceClusterId(), topic.id(), partition)
+                        .thenApply(found -> remembered(topic.id(), partition, found))
+                        .toCompletableFuture());
+            }
+        }
+        return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> lookups.stream().map(CompletableFuture::join).toList());
+    }
+
+    private static Remembered remembered(Uuid topicId, int partition, KnownCommon.Memory memory) {
+        return new Remembered(
+                memory.stopped().map(at -> position(topicId, partition, at)),
+                memory.cuts().all().stream()
+                        .map(cut -> new MirroredCut(topicId, partition, cut.offset(), cut.atMs()))
+                        .toList());
+    }
+
+    /** As other brokers and clusters are told of it. */
+    public static MirroredPosition position(Uuid topicId, int partition, LastPosition at) {
+        return new MirroredPosition(
+                topicId, partition, at.mirror(), at.epoch(), at.endOffset(), at.stopId(), at.stoppedAtMs());
+    }
+
+    private MirrorDescription notDescribed(String name, Throwable failure) {
+        Refused refused = refusal(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, failure);
+        MirrorSpec spec = cluster.image().mirrors().get(name);
+        return new MirrorDescription(
+                name,
+                refused.errorCode(),
+                refused.getMessage(),
+                spec == null ? null : spec.sourceClusterId(),
+                spec == null ? "" : spec.configs().getOrDefault("bootstrap.servers", ""),
+                "",
+                List.of());
+    }
+
+    private static Refused unknown(String mirror) {
+        return new Refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror '" + mirror + "'.");
+    }
+}

@@ -1,0 +1,235 @@
+package io.kagami.broker.api.transactions;
+
+import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
+import io.kagami.broker.api.CoordinatorResponses;
+import io.kagami.broker.coordinator.TxnCoordinator;
+import io.kagami.broker.coordinator.TxnHost;
+import io.kagami.broker.core.txn.Txn;
+import io.kagami.broker.core.txn.TxnPhase;
+import io.kagami.broker.net.Session;
+import io.kagami.broker.net.UnexpectedErrors;
+import io.kagami.broker.partition.Partition;
+import io.kagami.broker.partition.Partitions;
+import io.kagami.log.core.ProducerEntry;
+import io.kagami.mirror.core.RegexShape;
+import io.kagami.protocol.Request;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InvalidTopicException;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeProducersRequestData.TopicRequest;
+import org.apache.kafka.common.message.DescribeProducersResponseData;
+import org.apache.kafka.common.message.DescribeProducersResponseData.PartitionResponse;
+import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
+import org.apache.kafka.common.message.DescribeProducersResponseData.TopicResponse;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData.TopicData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
+import org.apache.kafka.common.message.ListTransactionsResponseData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
+import org.apache.kafka.common.message.WriteTxnMarkersResponseData;
+import org.apache.kafka.common.message.WriteTxnMarkersResponseData.WritableTxnMarkerPartitionResult;
+import org.apache.kafka.common.message.WriteTxnMarkersResponseData.WritableTxnMarkerResult;
+import org.apache.kafka.common.message.WriteTxnMarkersResponseData.WritableTxnMarkerTopicResult;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/** DescribeTransactions 0, ListTransactions 0-2, DescribeProducers 0, WriteTxnMarkers 1-2: what {@code kafka-transactions} asks. */
+public final class TransactionAdminHandler {
+    private final TxnCoordinator transactions;
+    private final Partitions partitions;
+    private final InstantSource clock;
+
+    public TransactionAdminHandler(TxnCoordinator transactions, Partitions partitions, InstantSource clock) {
+        this.transactions = transactions;
+        this.partitions = partitions;
+        this.clock = clock;
+    }
+
+    public CompletionStage<ApiMessage> describe(Request request, Session session) {
+        DescribeTransactionsRequestData body = (DescribeTransactionsRequestData) request.body();
+        List<CompletableFuture<DescribeTransactionsResponseData.TransactionState>> rows =
+                body.transactionalIds().stream()
+                        .map(id -> transactions
+                                .find(id)
+                                .handle((found, failure) -> failure == null
+                                        ? described(id, found)
+                                        : new DescribeTransactionsResponseData.TransactionState()
+                                                .setTransactionalId(id)
+                                                .setErrorCode(CoordinatorResponses.errorOf(failure)
+                                                        .code()))
+                                .toCompletableFuture())
+                        .toList();
+        return CoordinatorResponses.join(rows)
+                .thenApply(all -> new DescribeTransactionsResponseData().setTransactionStates(all));
+    }
+
+    private static DescribeTransactionsResponseData.TransactionState described(String id, Optional<Txn> found) {
+        DescribeTransactionsResponseData.TransactionState row =
+                new DescribeTransactionsResponseData.TransactionState().setTransactionalId(id);
+        if (id.isEmpty() || found.isEmpty()) {
+            return row.setErrorCode((id.isEmpty() ? Errors.INVALID_REQUEST : Errors.TRANSACTIONAL_ID_NOT_FOUND).code());
+        }
+        Txn txn = found.get();
+        for (TopicPartition at : txn.partitions()) {
+            TopicData topic = row.topics().find(at.topic());
+            if (topic == null) {
+                topic = new TopicData().setTopic(at.topic());
+                row.topics().add(topic);
+            }
+            topic.partitions().add(at.partition());
+        }
+        return row.setProducerId(txn.producerId())
+                .setProducerEpoch(txn.epoch())
+                .setTransactionState(txn.phase().kafkaName())
+                .setTransactionTimeoutMs(txn.timeoutMs())
+                .setTransactionStartTimeMs(txn.startMs());
+    }
+
+    public CompletionStage<ApiMessage> list(Request request, Session session) {
+        ListTransactionsRequestData body = (ListTransactionsRequestData) request.body();
+        Pattern pattern;
+        try {
+            String wanted = body.transactionalIdPattern();
+            pattern = wanted == null || wanted.isEmpty() ? null : RegexShape.compile(wanted, 0);
+        } catch (PatternSyntaxException e) {
+            return CompletableFuture.completedFuture(
+                    new ListTransactionsResponseData().setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code()));
+        }
+        List<String> unknown = body.stateFilters().stream()
+                .filter(name -> TxnPhase.named(name).isEmpty())
+                .toList();
+        long now = clock.millis();
+        List<CompletableFuture<ListTransactionsResponseData>> parts = new ArrayList<>();
+        for (TxnHost host : transactions.all()) {
+            parts.add(host.read(ListTransactionsResponseData.class, shard -> {
+                        ListTransactionsResponseData found = new ListTransactionsResponseData();
+                        for (Txn txn : shard.all()) {
+                            if (wanted(txn, body, now)
+                                    && (pattern == null
+                                            || pattern.matcher(txn.id()).matches())) {
+                                found.transactionStates()
+                                        .add(new ListTransactionsResponseData.TransactionState()
+                                                .setTransactionalId(txn.id())
+                                                .setProducerId(txn.producerId())
+                                                .setTransactionState(txn.phase().kafkaName()));
+                            }
+                        }
+                        return found;
+                    })
+                    .toCompletableFuture());
+        }
+        return CoordinatorResponses.orElse(
+                CoordinatorResponses.join(parts).thenApply(all -> {
+                    ListTransactionsResponseData reply =
+                            new ListTransactionsResponseData().setUnknownStateFilters(unknown);
+                    all.forEach(part -> reply.transactionStates().addAll(part.transactionStates()));
+                    return reply;
+                }),
+                error -> new ListTransactionsResponseData().setErrorCode(error.code()));
+    }
+
+    private static boolean wanted(Txn txn, ListTransactionsRequestData body, long now) {
+        // also of those that have ended; what has never begun counts from 1970, as in Apache Kafka
+        boolean longEnough = body.durationFilter() < 0 || now - txn.startMs() > body.durationFilter();
+        return longEnough
+                && (body.stateFilters().isEmpty()
+                        || body.stateFilters().contains(txn.phase().kafkaName()))
+                && (body.producerIdFilters().isEmpty()
+                        || body.producerIdFilters().contains(txn.producerId()));
+    }
+
+    public CompletionStage<ApiMessage> producers(Request request, Session session) {
+        DescribeProducersRequestData body = (DescribeProducersRequestData) request.body();
+        DescribeProducersResponseData reply = new DescribeProducersResponseData();
+        List<CompletableFuture<PartitionResponse>> all = new ArrayList<>();
+        for (TopicRequest topic : body.topics()) {
+            TopicResponse row = new TopicResponse().setName(topic.name());
+            reply.topics().add(row);
+            for (int number : topic.partitionIndexes()) {
+                PartitionResponse answer = new PartitionResponse().setPartitionIndex(number);
+                row.partitions().add(answer);
+                all.add(producersOf(topic.name(), answer).toCompletableFuture());
+            }
+        }
+        return CoordinatorResponses.join(all).thenApply(done -> reply);
+    }
+
+    private CompletionStage<PartitionResponse> producersOf(String topic, PartitionResponse answer) {
+        try {
+            Topic.validate(topic);
+        } catch (InvalidTopicException e) {
+            return CompletableFuture.completedFuture(
+                    answer.setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code()).setErrorMessage(e.getMessage()));
+        }
+        Optional<Partition> partition = partitions.get(topic, answer.partitionIndex());
+        if (partition.isEmpty()) {
+            boolean topicKnown = partitions.get(topic, 0).isPresent();
+            return CompletableFuture.completedFuture(answer.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
+                    .setErrorMessage(topicKnown ? null : Errors.UNKNOWN_TOPIC_OR_PARTITION.message()));
+        }
+        return partition.get().producers().handle((found, failure) -> {
+            if (failure != null) {
+                return answer.setErrorCode(Errors.KAFKA_STORAGE_ERROR.code()).setErrorMessage(failure.getMessage());
+            }
+            for (ProducerEntry each : found) {
+                answer.activeProducers()
+                        .add(new ProducerState()
+                                .setProducerId(each.producerId())
+                                .setProducerEpoch(each.epoch())
+                                .setLastSequence(each.lastSequence())
+                                .setLastTimestamp(each.lastTimestampMs())
+                                .setCoordinatorEpoch(each.coordinatorEpoch())
+                                .setCurrentTxnStartOffset(each.firstOffset()));
+            }
+            return answer;
+        });
+    }
+
+    public CompletionStage<ApiMessage> writeMarkers(Request request, Session session) {
+        WriteTxnMarkersRequestData body = (WriteTxnMarkersRequestData) request.body();
+        if (body.markers().stream().anyMatch(marker -> marker.producerId() < 0 || marker.producerEpoch() < 0)) {
+            // no batch can say that; Admin#abortTransaction asks for it with an epoch that was never set
+            return CompletableFuture.completedFuture(UnexpectedErrors.answer(request));
+        }
+        WriteTxnMarkersResponseData reply = new WriteTxnMarkersResponseData();
+        List<CompletableFuture<Errors>> all = new ArrayList<>();
+        for (WritableTxnMarker marker : body.markers()) {
+            WritableTxnMarkerResult result = new WritableTxnMarkerResult().setProducerId(marker.producerId());
+            reply.markers().add(result);
+            for (WritableTxnMarkerTopic topic : marker.topics()) {
+                WritableTxnMarkerTopicResult row = new WritableTxnMarkerTopicResult().setName(topic.name());
+                result.topics().add(row);
+                for (int number : topic.partitionIndexes()) {
+                    WritableTxnMarkerPartitionResult answer =
+                            new WritableTxnMarkerPartitionResult().setPartitionIndex(number);
+                    row.partitions().add(answer);
+                    all.add(transactions
+                            .mark(
+                                    new TopicPartition(topic.name(), number),
+                                    marker.producerId(),
+                                    marker.producerEpoch(),
+                                    marker.transactionResult(),
+                                    marker.coordinatorEpoch(),
+                                    marker.transactionVersion())
+                            .thenApply(error -> {
+                                answer.setErrorCode(error.code());
+                                return error;
+                            })
+                            .toCompletableFuture());
+                }
+            }
+        }
+        return CoordinatorResponses.join(all).thenApply(done -> reply);
+    }
+}

@@ -1,0 +1,378 @@
+package io.kagami.broker.config;
+
+import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.BrokerConfig.Cleaning;
+import io.kagami.broker.BrokerConfig.Connections;
+import io.kagami.broker.BrokerConfig.Groups;
+import io.kagami.broker.BrokerConfig.Listener;
+import io.kagami.broker.BrokerConfig.Mirroring;
+import io.kagami.broker.BrokerConfig.Transactions;
+import io.kagami.broker.ConfigFault;
+import io.kagami.broker.api.BrokerSetting;
+import io.kagami.broker.core.group.ConsumerLimits;
+import io.kagami.broker.core.group.ConsumerLimits.Span;
+import io.kagami.broker.core.group.MigrationPolicy;
+import io.kagami.broker.core.group.assign.Assignor;
+import io.kagami.protocol.config.ConfigText;
+import io.kagami.protocol.config.PropertiesFile;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Builds a {@link BrokerConfig} from individually valid values and checks the constraints between keys. */
+public final class BrokerConfigReader {
+    /** Keeps sums of frame sizes within an int. */
+    private static final int FRAME_BYTES_MAX = 1 << 30;
+
+    /** Per thread and direction. Larger buffers do not speed up compaction. */
+    private static final int CLEANER_BUFFER_MAX = 16 << 20;
+
+    /** Replaces file and line in errors about dynamic configs. */
+    private static final String CHANGED = "dynamic broker config";
+
+    private final Map<String, ServerFile.Entry> entries;
+    private final String name;
+    private final BrokerConfig running;
+    private final List<String> warnings = new ArrayList<>();
+
+    /** @param running null at startup; otherwise the source of the read-only values */
+    private BrokerConfigReader(Map<String, ServerFile.Entry> entries, String name, BrokerConfig running) {
+        this.entries = normalized(entries);
+        this.name = name;
+        this.running = running;
+    }
+
+    /** @throws ConfigFault if the file or an override is invalid */
+    public static BrokerConfig load(Path file, List<String> overrides) {
+        return from(ServerFile.read(file, overrides), file.toString());
+    }
+
+    /** Reads lines as if they were the file {@code name}. */
+    public static BrokerConfig parse(List<String> lines, String name) {
+        return from(new ServerFile(PropertiesFile.parse(String.join("\n", lines), name), Set.of()), name);
+    }
+
+    private static BrokerConfig from(ServerFile file, String name) {
+        BrokerConfigReader reader = new BrokerConfigReader(file.entries(), name, null);
+        reader.warnings.addAll(file.warnings());
+        return reader.read();
+    }
+
+    /**
+     * Applies dynamic configs on top of the server file. Read-only keys in {@code changed} are ignored.
+     *
+     * @throws ConfigFault if a value is invalid or conflicts with another
+     */
+    static BrokerConfig withDynamic(BrokerConfig base, Map<String, String> changed) {
+        Map<String, ServerFile.Entry> entries = new HashMap<>();
+        for (BrokerKey key : BrokerKey.values()) {
+            String dynamic = key.dynamic() ? changed.get(key.key()) : null;
+            String value = dynamic == null ? base.shown().get(key.key()).inFile() : dynamic.strip();
+            if (value != null) {
+                String violation = key.rule().violation(key.rule().normalize(value));
+                if (violation != null) {
+                    throw new ConfigFault(CHANGED + ": " + key.key() + " " + violation + ", not \""
+                            + ConfigText.escape(value) + "\"");
+                }
+                entries.put(key.key(), new ServerFile.Entry(value, CHANGED));
+            }
+        }
+        return new BrokerConfigReader(entries, CHANGED, base).read();
+    }
+
+    private static Map<String, ServerFile.Entry> normalized(Map<String, ServerFile.Entry> entries) {
+        Map<String, BrokerKey> known = BrokerKey.byKey();
+        Map<String, ServerFile.Entry> normalized = new LinkedHashMap<>(entries);
+        normalized.replaceAll((key, entry) -> known.containsKey(key)
+                ? new ServerFile.Entry(known.get(key).rule().normalize(entry.value()), entry.where())
+                : entry);
+        return normalized;
+    }
+
+    private BrokerConfig read() {
+        List<Path> logDirs = logDirs();
+        ListenerReader addresses = new ListenerReader(this::text, this::fault, warnings::add);
+        List<Listener> listeners = running == null ? addresses.listeners() : running.listeners();
+        Map<String, String> topicDefaults = new HashMap<>();
+        for (TopicKey key : TopicKey.values()) {
+            ServerFile.Entry entry = entries.get(key.brokerKey());
+            if (entry != null && key != TopicKey.RETENTION_MS) {
+                topicDefaults.put(key.key(), entry.value());
+            }
+        }
+        retentionMs().ifPresent(ms -> topicDefaults.put("retention.ms", Long.toString(ms)));
+        return new BrokerConfig(
+                integer(BrokerKey.NODE_ID),
+                emptyToNull(text(BrokerKey.CLUSTER_ID)),
+                listeners,
+                addresses.advertised(listeners),
+                logDirs,
+                integer(BrokerKey.RECOVERY_THREADS),
+                text(BrokerKey.METADATA_LOG_DIR).isEmpty()
+                        ? logDirs.get(0).resolve("cluster_metadata")
+                        : Path.of(text(BrokerKey.METADATA_LOG_DIR)),
+                integer(BrokerKey.NUM_PARTITIONS),
+                (short) integer(BrokerKey.REPLICATION_FACTOR),
+                Boolean.parseBoolean(text(BrokerKey.AUTO_CREATE)),
+                Boolean.parseBoolean(text(BrokerKey.DELETE_TOPICS)),
+                requestBytes(),
+                bufferBytes(BrokerKey.SEND_BUFFER),
+                bufferBytes(BrokerKey.RECEIVE_BUFFER),
+                Math.min(FRAME_BYTES_MAX, integer(BrokerKey.FETCH_BYTES)),
+                Map.copyOf(topicDefaults),
+                longNumber(BrokerKey.PRODUCER_EXPIRY),
+                groups(),
+                new Transactions(
+                        integer(BrokerKey.TRANSACTION_PARTITIONS),
+                        integer(BrokerKey.TRANSACTION_TIMEOUT),
+                        longNumber(BrokerKey.TRANSACTIONAL_ID_EXPIRATION)),
+                integer(BrokerKey.FETCH_SESSIONS),
+                addresses.metricsListener(),
+                threads(BrokerKey.NETWORK_THREADS),
+                threads(BrokerKey.PARTITION_LOOPS),
+                connections(),
+                idleMs(),
+                mirroring(),
+                cleaning(),
+                Set.copyOf(ValueRule.split(text(BrokerKey.IGNORED_CHANGES))),
+                running == null ? shown() : running.shown(),
+                List.copyOf(warnings));
+    }
+
+    private List<Path> logDirs() {
+        List<Path> all = new ArrayList<>();
+        Set<Path> seen = new HashSet<>();
+        BrokerKey key = text(BrokerKey.LOG_DIRS).isEmpty() ? BrokerKey.LOG_DIR : BrokerKey.LOG_DIRS;
+        for (String each : ValueRule.split(text(key))) {
+            Path path = Path.of(each);
+            if (!seen.add(path.toAbsolutePath().normalize())) {
+                throw fault(key, "names " + each + " twice");
+            }
+            all.add(path);
+        }
+        if (all.isEmpty()) {
+            throw new ConfigFault(name + ": log.dirs is needed: the directory for the data, or several");
+        }
+        return List.copyOf(all);
+    }
+
+    /** Kafka accepts a request limit below the batch limit, so this only warns. */
+    private int requestBytes() {
+        int request = integer(BrokerKey.REQUEST_BYTES);
+        if (request < integer(BrokerKey.MESSAGE_BYTES)) {
+            warnings.add("socket.request.max.bytes=" + request + " is below message.max.bytes="
+                    + text(BrokerKey.MESSAGE_BYTES) + ": the largest batches never arrive");
+        }
+        return Math.min(FRAME_BYTES_MAX, request);
+    }
+
+    private Connections connections() {
+        Map<String, Integer> ofHost = new HashMap<>();
+        for (String each : ValueRule.split(text(BrokerKey.MAX_CONNECTIONS_OVERRIDES))) {
+            int colon = each.lastIndexOf(':');
+            String count = each.substring(colon + 1).strip();
+            if (colon < 1 || !count.matches("\\d{1,9}")) {
+                throw fault(BrokerKey.MAX_CONNECTIONS_OVERRIDES, "\"" + each + "\" is not host:count");
+            }
+            ofHost.put(each.substring(0, colon).strip(), Integer.parseInt(count));
+        }
+        int perAddress = integer(BrokerKey.MAX_CONNECTIONS_PER_IP);
+        if (perAddress == 0 && ofHost.isEmpty()) {
+            throw fault(
+                    BrokerKey.MAX_CONNECTIONS_PER_IP,
+                    "0 lets nobody in, unless max.connections.per.ip.overrides names somebody");
+        }
+        return new Connections(
+                integer(BrokerKey.MAX_CONNECTIONS),
+                perAddress,
+                Map.copyOf(ofHost),
+                integer(BrokerKey.MAX_CONNECTION_RATE));
+    }
+
+    private long idleMs() {
+        long idleMs = longNumber(BrokerKey.IDLE_MS);
+        if (idleMs >= 0 && idleMs < 1000) {
+            throw fault(BrokerKey.IDLE_MS, "must be at least 1000, or -1 for never, not " + idleMs);
+        }
+        return idleMs;
+    }
+
+    private int bufferBytes(BrokerKey key) {
+        int bytes = integer(key);
+        if (bytes == 0) {
+            throw fault(key, "0 is no size; -1 leaves it to the system");
+        }
+        return bytes;
+    }
+
+    private Groups groups() {
+        int min = integer(BrokerKey.GROUP_MIN_SESSION);
+        int max = integer(BrokerKey.GROUP_MAX_SESSION);
+        if (min > max) {
+            throw fault(BrokerKey.GROUP_MIN_SESSION, "must not be above group.max.session.timeout.ms=" + max);
+        }
+        return new Groups(
+                integer(BrokerKey.OFFSETS_PARTITIONS),
+                min,
+                max,
+                integer(BrokerKey.GROUP_SIZE),
+                integer(BrokerKey.GROUP_DELAY),
+                integer(BrokerKey.OFFSET_METADATA),
+                TimeUnit.MINUTES.toMillis(integer(BrokerKey.OFFSETS_RETENTION)),
+                longNumber(BrokerKey.OFFSETS_RETENTION_CHECK),
+                consumers());
+    }
+
+    private ConsumerLimits consumers() {
+        Span session = span(BrokerKey.CONSUMER_SESSION, BrokerKey.CONSUMER_MIN_SESSION, BrokerKey.CONSUMER_MAX_SESSION);
+        Span heartbeat =
+                span(BrokerKey.CONSUMER_HEARTBEAT, BrokerKey.CONSUMER_MIN_HEARTBEAT, BrokerKey.CONSUMER_MAX_HEARTBEAT);
+        if (heartbeat.usual() >= session.usual()) {
+            throw fault(
+                    BrokerKey.CONSUMER_HEARTBEAT, "must be below group.consumer.session.timeout.ms=" + session.usual());
+        }
+        return new ConsumerLimits(
+                session,
+                heartbeat,
+                span(
+                        BrokerKey.CONSUMER_ASSIGNMENT,
+                        BrokerKey.CONSUMER_MIN_ASSIGNMENT,
+                        BrokerKey.CONSUMER_MAX_ASSIGNMENT),
+                integer(BrokerKey.CONSUMER_MAX_SIZE),
+                words(BrokerKey.CONSUMER_ASSIGNORS, Assignor.values(), Assignor::kafkaName),
+                words(BrokerKey.CONSUMER_MIGRATION, MigrationPolicy.values(), MigrationPolicy::kafkaName)
+                        .get(0));
+    }
+
+    private Span span(BrokerKey key, BrokerKey least, BrokerKey most) {
+        try {
+            return new Span(integer(key), integer(least), integer(most));
+        } catch (IllegalArgumentException e) {
+            throw fault(key, e.getMessage());
+        }
+    }
+
+    /** Parses a non-empty, comma-separated list of names. */
+    private <T> List<T> words(BrokerKey key, T[] known, Function<T, String> nameOf) {
+        List<T> named = new ArrayList<>();
+        for (String word : text(key).split(",")) {
+            named.add(Arrays.stream(known)
+                    .filter(each -> nameOf.apply(each).equalsIgnoreCase(word.trim()))
+                    .findFirst()
+                    .orElseThrow(() -> fault(
+                            key,
+                            "knows only " + Arrays.stream(known).map(nameOf).collect(Collectors.joining(", ")))));
+        }
+        return List.copyOf(named);
+    }
+
+    private Map<String, BrokerSetting> shown() {
+        Map<String, BrokerSetting> all = new HashMap<>();
+        for (BrokerKey key : BrokerKey.values()) {
+            String inFile = entries.containsKey(key.key()) ? text(key) : null;
+            String fallback = key.defaultValue().isEmpty() ? null : key.defaultValue();
+            all.put(key.key(), new BrokerSetting(inFile, fallback, key.rule().type(), key.doc(), key.dynamic()));
+        }
+        return Map.copyOf(all);
+    }
+
+    /** As in Kafka the finer unit wins; -1 is without limit. Empty when no key is set. */
+    private OptionalLong retentionMs() {
+        if (!text(BrokerKey.RETENTION_MS).isEmpty()) {
+            return OptionalLong.of(duration(BrokerKey.RETENTION_MS, 1));
+        }
+        if (!text(BrokerKey.RETENTION_MINUTES).isEmpty()) {
+            return OptionalLong.of(duration(BrokerKey.RETENTION_MINUTES, 60_000));
+        }
+        return entries.containsKey(BrokerKey.RETENTION_HOURS.key())
+                ? OptionalLong.of(duration(BrokerKey.RETENTION_HOURS, 3_600_000))
+                : OptionalLong.empty();
+    }
+
+    private long duration(BrokerKey key, long unitMs) {
+        try {
+            long value = Long.parseLong(text(key));
+            if (value == -1 || value > 0) {
+                return value < 0 ? -1 : Math.multiplyExact(value, unitMs);
+            }
+        } catch (NumberFormatException | ArithmeticException e) {
+            throw fault(key, "must be an integer from -1 on that fits in a time, not \"" + text(key) + "\"");
+        }
+        throw fault(key, "must be -1 for no limit, or 1 and more, not " + text(key));
+    }
+
+    private Cleaning cleaning() {
+        long minLag = longNumber(BrokerKey.CLEANER_MIN_LAG);
+        if (minLag > longNumber(BrokerKey.CLEANER_MAX_LAG)) {
+            throw fault(BrokerKey.CLEANER_MIN_LAG, "must not be above log.cleaner.max.compaction.lag.ms");
+        }
+        int threads = integer(BrokerKey.CLEANER_THREADS);
+        return new Cleaning(
+                Boolean.parseBoolean(text(BrokerKey.CLEANER_ENABLE)),
+                threads,
+                Double.parseDouble(text(BrokerKey.CLEANER_RATE)),
+                longNumber(BrokerKey.CLEANER_MAP) / threads,
+                Double.parseDouble(text(BrokerKey.CLEANER_MAP_LOAD)),
+                Math.max(4096, Math.min(CLEANER_BUFFER_MAX, integer(BrokerKey.CLEANER_BUFFER) / threads / 2)),
+                longNumber(BrokerKey.CLEANER_BACKOFF),
+                longNumber(BrokerKey.RETENTION_CHECK));
+    }
+
+    private Mirroring mirroring() {
+        long initial = longNumber(BrokerKey.MIRROR_RETRY_INITIAL);
+        long max = longNumber(BrokerKey.MIRROR_RETRY_MAX);
+        if (initial > max) {
+            throw fault(BrokerKey.MIRROR_RETRY_INITIAL, "must not be above mirror.failed.retry.max.backoff.ms=" + max);
+        }
+        return new Mirroring(
+                longNumber(BrokerKey.MIRROR_REFRESH),
+                integer(BrokerKey.MIRROR_FETCHERS),
+                longNumber(BrokerKey.MIRROR_RATE),
+                initial,
+                max,
+                integer(BrokerKey.MIRROR_RETRY_ATTEMPTS),
+                integer(BrokerKey.MIRROR_FRAME_BYTES),
+                longNumber(BrokerKey.MIRROR_IN_FLIGHT),
+                integer(BrokerKey.MIRROR_STATE_PARTITIONS),
+                integer(BrokerKey.MIRROR_STATE_REPLICAS),
+                ValueRule.split(text(BrokerKey.MIRROR_SOURCE_HOSTS)));
+    }
+
+    private int threads(BrokerKey key) {
+        int value = integer(key);
+        return value > 0 ? value : Runtime.getRuntime().availableProcessors();
+    }
+
+    private String text(BrokerKey key) {
+        ServerFile.Entry entry = entries.get(key.key());
+        return entry == null ? key.defaultValue() : entry.value();
+    }
+
+    private long longNumber(BrokerKey key) {
+        return Long.parseLong(text(key));
+    }
+
+    private int integer(BrokerKey key) {
+        return Integer.parseInt(text(key));
+    }
+
+    private ConfigFault fault(BrokerKey key, String sentence) {
+        ServerFile.Entry entry = entries.get(key.key());
+        return new ConfigFault(
+                (entry == null ? name : entry.where()) + ": " + key.key() + ": " + ConfigText.escape(sentence));
+    }
+
+    private static String emptyToNull(String value) {
+        return value.isEmpty() ? null : value;
+    }
+}

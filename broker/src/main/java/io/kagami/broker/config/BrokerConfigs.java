@@ -1,0 +1,224 @@
+package io.kagami.broker.config;
+
+import io.kagami.broker.api.BrokerSetting;
+import io.kagami.broker.api.MetadataErrors;
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.config.ConfigEdits.Changes;
+import io.kagami.broker.config.ConfigEdits.Keys;
+import io.kagami.broker.core.cluster.Refusal;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsSynonym;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
+
+/** Describes and alters the BROKER config resource, per broker or cluster-wide. */
+public final class BrokerConfigs {
+    static final Keys NUMBERS = new Keys() {
+        @Override
+        public boolean isList(String key) {
+            return false;
+        }
+
+        @Override
+        public String value(String key) {
+            throw new AssertionError(key); // of lists only
+        }
+    };
+
+    private final Cluster cluster;
+    private final ConfigContext context;
+    /** Of the file, and those that only Kafka has. */
+    private final Map<String, BrokerSetting> settings;
+
+    public BrokerConfigs(Cluster cluster, ConfigContext context) {
+        this.cluster = cluster;
+        this.context = context;
+        this.settings = new HashMap<>(KafkaDynamicConfigs.SETTINGS);
+        settings.putAll(context.brokerConfigs());
+    }
+
+    /** @param now what is set of this broker, or of all */
+    private record BrokerKeys(Map<String, BrokerSetting> settings, Map<String, String> now) implements Keys {
+        @Override
+        public boolean isList(String key) {
+            return settings.containsKey(key) && settings.get(key).type() == ConfigDef.Type.LIST;
+        }
+
+        /** As Kafka has it, the file does not count. */
+        @Override
+        public String value(String key) {
+            String fallback = settings.get(key).fallback();
+            return now.getOrDefault(key, fallback == null ? "" : fallback);
+        }
+
+        @Override
+        public Refusal noList(String operation, String key) {
+            return new Refusal(
+                    Errors.INVALID_CONFIG.code(),
+                    settings.containsKey(key)
+                            ? "Config value " + operation.toLowerCase(Locale.ROOT) + " is not allowed for config key: "
+                                    + key
+                            : "Unknown config name: " + key);
+        }
+    }
+
+    /** @param wanted keys, or null for all */
+    public DescribeConfigsResult describe(String name, Set<String> wanted, boolean synonyms, boolean docs) {
+        Refusal refusal = unknown(name, "Broker", " or empty string,");
+        if (refusal != null) {
+            return ConfigResults.refused(Errors.forCode(refusal.errorCode()), refusal.message());
+        }
+        BrokerValues values = BrokerValues.of(cluster, context);
+        Map<String, DescribeConfigsResourceResult> all = new TreeMap<>();
+        if (name.isEmpty()) {
+            values.ofAll().forEach((key, value) -> all.put(key, described(key, onlyOfAll(key, value))));
+        } else {
+            context.brokerConfigs().keySet().forEach(key -> all.put(key, described(key, values.all(key))));
+            values.together().keySet().forEach(key -> all.put(key, described(key, values.all(key))));
+            String id = Integer.toString(cluster.nodeId());
+            fact(all, "node.id", ConfigType.INT, id, "id of this broker");
+            fact(all, "broker.id", ConfigType.INT, id, "id of this broker");
+            fact(all, "process.roles", ConfigType.LIST, "broker,controller", "what this process does in its cluster");
+            String copies = "copies of the broker's own topics";
+            fact(all, "offsets.topic.replication.factor", ConfigType.SHORT, "1", copies);
+            fact(all, "transaction.state.log.replication.factor", ConfigType.SHORT, "1", copies);
+            fact(all, "transaction.state.log.min.isr", ConfigType.INT, "1", copies + " that a write waits for");
+        }
+        DescribeConfigsResult result = new DescribeConfigsResult();
+        all.forEach((key, config) -> {
+            if (wanted == null || wanted.contains(key)) {
+                result.configs()
+                        .add(config.setDocumentation(docs ? config.documentation() : null)
+                                .setSynonyms(synonyms ? config.synonyms() : List.of()));
+            }
+        });
+        return result;
+    }
+
+    /** What tools of Kafka's look for, and no file can set. */
+    private static void fact(
+            Map<String, DescribeConfigsResourceResult> all, String key, ConfigType type, String value, String doc) {
+        all.put(
+                key,
+                described(key, List.of(BrokerValues.value(key, value, ConfigSource.STATIC_BROKER_CONFIG)), type, doc));
+    }
+
+    private static List<DescribeConfigsSynonym> onlyOfAll(String key, String value) {
+        return List.of(BrokerValues.value(key, value, ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG));
+    }
+
+    /** Null when the name is this broker's, or that of all. */
+    private Refusal unknown(String name, String what, String orElse) {
+        return name.isEmpty()
+                ? null
+                : otherBroker(
+                        cluster.nodeId(), name, what, "Unexpected broker id, expected " + cluster.nodeId() + orElse);
+    }
+
+    /**
+     * Null when the name is that of this node.
+     *
+     * @param what which id the name should be
+     * @param unexpected begins the sentence about the id of another
+     */
+    static Refusal otherBroker(int nodeId, String name, String what, String unexpected) {
+        if (name.equals(Integer.toString(nodeId))) {
+            return null;
+        }
+        return new Refusal(
+                Errors.INVALID_REQUEST.code(),
+                name.matches("-?\\d{1,10}")
+                        ? unexpected + " but received " + name
+                        : what + " id must be an integer, but it is: " + name);
+    }
+
+    /** @param values the first of them holds; none when nothing is set */
+    private DescribeConfigsResourceResult described(String key, List<DescribeConfigsSynonym> values) {
+        BrokerSetting setting = settings.get(key);
+        // what nobody knows may be a secret too
+        boolean secret = setting == null || setting.type() == ConfigDef.Type.PASSWORD;
+        if (secret) {
+            values.forEach(each -> each.setValue(null));
+        }
+        DescribeConfigsResourceResult result = setting == null
+                ? described(key, values, ConfigType.UNKNOWN, null)
+                : described(key, values, ConfigResults.typeOf(setting.type()), setting.doc())
+                        .setReadOnly(!setting.live());
+        if (!secret && result.value() != null && !result.value().isBlank()) {
+            result.setValue(TopicConfigs.printed(key, result.value(), setting.type()));
+        }
+        return result.setIsSensitive(secret);
+    }
+
+    private static DescribeConfigsResourceResult described(
+            String key, List<DescribeConfigsSynonym> values, ConfigType type, String doc) {
+        boolean unset = values.isEmpty();
+        return new DescribeConfigsResourceResult()
+                .setName(key)
+                .setValue(unset ? null : values.get(0).value())
+                .setReadOnly(true)
+                .setConfigSource(
+                        unset ? ConfigSource.DEFAULT_CONFIG.id() : values.get(0).source())
+                .setConfigType(type.id())
+                .setDocumentation(doc)
+                .setSynonyms(values);
+    }
+
+    /** Completes with null when it was made. */
+    public CompletableFuture<Refusal> alter(String name, Changes wanted, boolean validateOnly) {
+        Map<String, String> changes = new HashMap<>();
+        Refusal refusal = unknown(name, "Node", ",");
+        if (refusal == null) {
+            Map<String, String> now = cluster.image().brokerConfigs().getOrDefault(name, Map.of());
+            refusal = wanted.collect(new BrokerKeys(settings, now), now, changes)
+                    .or(() -> problem(name, ConfigEdits.after(now, changes)))
+                    .orElse(null);
+        }
+        if (refusal != null || validateOnly) {
+            return CompletableFuture.completedFuture(refusal);
+        }
+        return cluster.alterBrokerConfigs(name, changes)
+                .handle((image, failure) -> failure == null ? null : MetadataErrors.refusalIn(failure))
+                .toCompletableFuture();
+    }
+
+    private boolean canChange(String key) {
+        BrokerSetting setting = settings.get(key);
+        return setting == null ? !KafkaReadOnlyConfigs.NAMES.contains(key) : setting.live();
+    }
+
+    private Optional<Refusal> problem(String name, Map<String, String> after) {
+        Set<String> fixed = new TreeSet<>(after.keySet());
+        fixed.removeIf(this::canChange);
+        if (!fixed.isEmpty()) {
+            return Optional.of(
+                    new Refusal(Errors.INVALID_REQUEST.code(), "Cannot update these configs dynamically: " + fixed));
+        }
+        Optional<String> misplaced = after.keySet().stream()
+                .sorted()
+                .flatMap(key -> KafkaDynamicConfigs.misplaced(key, name.isEmpty()).stream())
+                .findFirst();
+        if (misplaced.isPresent()) {
+            return misplaced.map(text -> new Refusal(Errors.INVALID_REQUEST.code(), text));
+        }
+        BrokerValues now = BrokerValues.of(cluster, context);
+        BrokerValues then = name.isEmpty()
+                ? new BrokerValues(now.own(), after, now.settings())
+                : new BrokerValues(after, now.ofAll(), now.settings());
+        return context.changes()
+                .problem(after, then.together())
+                .map(problem -> new Refusal(Errors.INVALID_REQUEST.code(), problem));
+    }
+}

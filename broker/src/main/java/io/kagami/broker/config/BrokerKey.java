@@ -1,0 +1,568 @@
+package io.kagami.broker.config;
+
+import static io.kagami.broker.config.ValueRule.any;
+import static io.kagami.broker.config.ValueRule.bool;
+import static io.kagami.broker.config.ValueRule.doubles;
+import static io.kagami.broker.config.ValueRule.ints;
+import static io.kagami.broker.config.ValueRule.longs;
+
+import java.util.Map;
+import java.util.TreeMap;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigDef.Type;
+import org.apache.kafka.common.config.ConfigException;
+
+/** The definition of each broker config. Validation, DescribeConfigs and docs/configuration.md derive from it. */
+@SuppressWarnings("ImmutableEnumChecker") // ValueRule is deeply immutable
+enum BrokerKey {
+    NODE_ID("node.id", "1", ints(0), Update.READ_ONLY, "ID of this broker. broker.id is a synonym."),
+    CLUSTER_ID(
+            "cluster.id",
+            "",
+            any(Type.STRING),
+            Update.READ_ONLY,
+            "Cluster ID. If unset, one is generated at the first start."),
+    LISTENERS(
+            "listeners",
+            "PLAINTEXT://127.0.0.1:9092",
+            any(Type.LIST),
+            Update.READ_ONLY,
+            "Listeners to bind, as comma-separated NAME://host:port. Port 0 selects a free port."),
+    ADVERTISED_LISTENERS(
+            "advertised.listeners",
+            "",
+            any(Type.LIST),
+            Update.READ_ONLY,
+            "Addresses returned to clients in metadata. Defaults to listeners."),
+    SECURITY_MAP(
+            "listener.security.protocol.map",
+            "",
+            any(Type.STRING),
+            Update.READ_ONLY,
+            "Maps custom listener names to a security protocol, as NAME:PLAINTEXT."),
+    ALLOW_PLAINTEXT(
+            "allow.plaintext",
+            "false",
+            bool(),
+            Update.READ_ONLY,
+            "Allows a PLAINTEXT listener on a non-loopback address. Any client that reaches it has full access."),
+    LOG_DIRS(
+            "log.dirs",
+            "",
+            any(Type.LIST),
+            Update.READ_ONLY,
+            "Log directories, comma-separated, ideally one per disk. Required unless log.dir is set."),
+    LOG_DIR("log.dir", "", any(Type.LIST), Update.READ_ONLY, "Log directory, used if log.dirs is unset."),
+    METADATA_LOG_DIR(
+            "metadata.log.dir",
+            "",
+            any(Type.STRING),
+            Update.READ_ONLY,
+            "Directory of the metadata log. Defaults to cluster_metadata in the first log directory."),
+    RECOVERY_THREADS(
+            "num.recovery.threads.per.data.dir",
+            "2",
+            ints(1, 1024),
+            Update.DYNAMIC,
+            "Threads per log directory that load logs at startup. Shutdown uses at least 8."),
+    NUM_PARTITIONS("num.partitions", "1", ints(1, 100_000), Update.READ_ONLY, "Default partition count of new topics."),
+    REPLICATION_FACTOR(
+            "default.replication.factor",
+            "1",
+            ints(1, 32_767),
+            Update.READ_ONLY,
+            "Default replication factor of new topics."),
+    AUTO_CREATE(
+            "auto.create.topics.enable",
+            "true",
+            bool(),
+            Update.READ_ONLY,
+            "Creates an unknown topic when a Metadata request names it and allows auto-creation."),
+    DELETE_TOPICS("delete.topic.enable", "true", bool(), Update.READ_ONLY, "Allows clients to delete topics."),
+    REQUEST_BYTES(
+            "socket.request.max.bytes",
+            "104857600",
+            ints(1024),
+            Update.READ_ONLY,
+            "Maximum request size. Values above 1 GiB are capped."),
+    SEND_BUFFER(
+            "socket.send.buffer.bytes",
+            "262144",
+            ints(-1),
+            Update.READ_ONLY,
+            "SO_SNDBUF of client connections, or -1 for the OS default. Increase it for high-latency consumers."),
+    RECEIVE_BUFFER(
+            "socket.receive.buffer.bytes",
+            "-1",
+            ints(-1),
+            Update.READ_ONLY,
+            "SO_RCVBUF of client connections, or -1 for the OS default."),
+    MESSAGE_BYTES(TopicKey.MAX_MESSAGE_BYTES),
+    DECOMPRESSED_BYTES(TopicKey.MAX_DECOMPRESSED_MESSAGE_BYTES),
+    FETCH_BYTES(
+            "fetch.max.bytes",
+            "57671680",
+            ints(1024),
+            Update.READ_ONLY,
+            "Maximum size of a Fetch response. Values above 1 GiB are capped."),
+    SEGMENT_BYTES(TopicKey.SEGMENT_BYTES),
+    COMPRESSION_TYPE(TopicKey.COMPRESSION_TYPE),
+    COMPRESSION_GZIP_LEVEL(TopicKey.COMPRESSION_GZIP_LEVEL),
+    COMPRESSION_LZ4_LEVEL(TopicKey.COMPRESSION_LZ4_LEVEL),
+    COMPRESSION_ZSTD_LEVEL(TopicKey.COMPRESSION_ZSTD_LEVEL),
+    ROLL_MS(TopicKey.SEGMENT_MS),
+    INDEX_INTERVAL(TopicKey.INDEX_INTERVAL_BYTES),
+    INDEX_BYTES(TopicKey.SEGMENT_INDEX_BYTES, ints(12)),
+    FLUSH_MESSAGES(TopicKey.FLUSH_MESSAGES),
+    FLUSH_MS(TopicKey.FLUSH_MS),
+    CLEANUP_POLICY(TopicKey.CLEANUP_POLICY),
+    RETENTION_HOURS(
+            "log.retention.hours",
+            "168",
+            ints(-1),
+            Update.READ_ONLY,
+            "Default retention time in hours, or -1 for no limit."),
+    RETENTION_MINUTES(
+            "log.retention.minutes",
+            "",
+            any(Type.INT),
+            Update.READ_ONLY,
+            "Default retention time in minutes. Overrides log.retention.hours."),
+    RETENTION_MS(
+            "log.retention.ms",
+            "",
+            any(Type.LONG),
+            Update.DYNAMIC,
+            "Default retention time in milliseconds. Overrides log.retention.minutes and log.retention.hours."),
+    RETENTION_BYTES(TopicKey.RETENTION_BYTES, longs(-1)),
+    RETENTION_CHECK(
+            "log.retention.check.interval.ms",
+            "300000",
+            longs(1, Long.MAX_VALUE / 2),
+            Update.READ_ONLY,
+            "Interval between checks for segments that exceed retention."),
+    DELETE_DELAY(TopicKey.FILE_DELETE_DELAY_MS),
+    ROLL_JITTER(TopicKey.SEGMENT_JITTER_MS),
+    PREALLOCATE(TopicKey.PREALLOCATE),
+    MIN_IN_SYNC(TopicKey.MIN_INSYNC_REPLICAS),
+    UNCLEAN_ELECTION(TopicKey.UNCLEAN_LEADER_ELECTION_ENABLE),
+    CLEANER_ENABLE(
+            "log.cleaner.enable",
+            "true",
+            bool(),
+            Update.READ_ONLY,
+            "Runs the log cleaner, which compacts topics with cleanup.policy=compact."),
+    CLEANER_THREADS("log.cleaner.threads", "1", ints(1, 64), Update.DYNAMIC, "Number of log cleaner threads."),
+    CLEANER_RATE(
+            "log.cleaner.io.max.bytes.per.second",
+            "1.7976931348623157E308",
+            doubles(1.0, Double.MAX_VALUE),
+            Update.DYNAMIC,
+            "Limit on the combined read and write rate of all cleaner threads."),
+    CLEANER_MAP(
+            "log.cleaner.dedupe.buffer.size",
+            "134217728",
+            longs(1 << 20),
+            Update.DYNAMIC,
+            "Memory for the offset maps of all cleaner threads, at 24 bytes per key. Allocated only during compaction."),
+    CLEANER_MAP_LOAD(
+            "log.cleaner.io.buffer.load.factor",
+            "0.9",
+            doubles(0.05, 0.99),
+            Update.DYNAMIC,
+            "Maximum load factor of the cleaner's offset map."),
+    CLEANER_BUFFER(
+            "log.cleaner.io.buffer.size",
+            "524288",
+            ints(8192, 1 << 30),
+            Update.DYNAMIC,
+            "Memory for the I/O buffers of all cleaner threads. Capped at 32 MiB per thread."),
+    CLEANER_BACKOFF(
+            "log.cleaner.backoff.ms",
+            "15000",
+            longs(0, Integer.MAX_VALUE),
+            Update.DYNAMIC,
+            "Time that the cleaner sleeps when no log needs compaction."),
+    CLEANER_RATIO(TopicKey.MIN_CLEANABLE_DIRTY_RATIO),
+    CLEANER_DELETE_RETENTION(TopicKey.DELETE_RETENTION_MS),
+    CLEANER_MIN_LAG(TopicKey.MIN_COMPACTION_LAG_MS),
+    CLEANER_MAX_LAG(TopicKey.MAX_COMPACTION_LAG_MS),
+    TIMESTAMP_TYPE(TopicKey.MESSAGE_TIMESTAMP_TYPE),
+    TIMESTAMP_BEFORE(TopicKey.MESSAGE_TIMESTAMP_BEFORE_MAX_MS),
+    TIMESTAMP_AFTER(TopicKey.MESSAGE_TIMESTAMP_AFTER_MAX_MS),
+    PRODUCER_EXPIRY(
+            "producer.id.expiration.ms",
+            "86400000",
+            ints(1),
+            Update.DYNAMIC,
+            "Idle time after which a partition expires a producer ID that has no open transaction."),
+    TRANSACTION_PARTITIONS(
+            "transaction.state.log.num.partitions",
+            "50",
+            ints(1, 10_000),
+            Update.READ_ONLY,
+            "Partition count of __transaction_state. Applies when the topic is created."),
+    TRANSACTION_TIMEOUT(
+            "transaction.max.timeout.ms",
+            "900000",
+            ints(1),
+            Update.READ_ONLY,
+            "Maximum transaction.timeout.ms that a producer may request."),
+    TRANSACTIONAL_ID_EXPIRATION(
+            "transactional.id.expiration.ms",
+            "604800000",
+            ints(1),
+            Update.READ_ONLY,
+            "Idle time after which a transactional ID expires."),
+    OFFSETS_PARTITIONS(
+            "offsets.topic.num.partitions",
+            "50",
+            ints(1, 10_000),
+            Update.READ_ONLY,
+            "Partition count of __consumer_offsets. Applies when the topic is created."),
+    GROUP_MIN_SESSION(
+            "group.min.session.timeout.ms",
+            "6000",
+            ints(0),
+            Update.READ_ONLY,
+            "Minimum session timeout of a classic group member."),
+    GROUP_MAX_SESSION(
+            "group.max.session.timeout.ms",
+            "1800000",
+            ints(1),
+            Update.READ_ONLY,
+            "Maximum session timeout of a classic group member."),
+    GROUP_SIZE("group.max.size", "10000", ints(1), Update.READ_ONLY, "Maximum number of members in a classic group."),
+    GROUP_DELAY(
+            "group.initial.rebalance.delay.ms",
+            "3000",
+            ints(0),
+            Update.READ_ONLY,
+            "Time that the first rebalance of an empty group waits for more members."),
+    CONSUMER_SESSION(
+            "group.consumer.session.timeout.ms",
+            "45000",
+            ints(1),
+            Update.READ_ONLY,
+            "Default session timeout of groups that use the consumer protocol (KIP-848)."),
+    CONSUMER_MIN_SESSION(
+            "group.consumer.min.session.timeout.ms",
+            "45000",
+            ints(1),
+            Update.READ_ONLY,
+            "Lower bound of the group config consumer.session.timeout.ms."),
+    CONSUMER_MAX_SESSION(
+            "group.consumer.max.session.timeout.ms",
+            "60000",
+            ints(1),
+            Update.READ_ONLY,
+            "Upper bound of the group config consumer.session.timeout.ms."),
+    CONSUMER_HEARTBEAT(
+            "group.consumer.heartbeat.interval.ms",
+            "5000",
+            ints(1),
+            Update.READ_ONLY,
+            "Default heartbeat interval of groups that use the consumer protocol."),
+    CONSUMER_MIN_HEARTBEAT(
+            "group.consumer.min.heartbeat.interval.ms",
+            "5000",
+            ints(1),
+            Update.READ_ONLY,
+            "Lower bound of the group config consumer.heartbeat.interval.ms."),
+    CONSUMER_MAX_HEARTBEAT(
+            "group.consumer.max.heartbeat.interval.ms",
+            "15000",
+            ints(1),
+            Update.READ_ONLY,
+            "Upper bound of the group config consumer.heartbeat.interval.ms."),
+    CONSUMER_ASSIGNMENT(
+            "group.consumer.assignment.interval.ms",
+            "1000",
+            ints(0),
+            Update.DYNAMIC,
+            "Default minimum time between two assignment computations for a group."),
+    CONSUMER_MIN_ASSIGNMENT(
+            "group.consumer.min.assignment.interval.ms",
+            "0",
+            ints(0),
+            Update.READ_ONLY,
+            "Lower bound of the group config consumer.assignment.interval.ms."),
+    CONSUMER_MAX_ASSIGNMENT(
+            "group.consumer.max.assignment.interval.ms",
+            "15000",
+            ints(0),
+            Update.READ_ONLY,
+            "Upper bound of the group config consumer.assignment.interval.ms."),
+    CONSUMER_MAX_SIZE(
+            "group.consumer.max.size",
+            "2147483647",
+            ints(1),
+            Update.READ_ONLY,
+            "Maximum number of members in a group that uses the consumer protocol."),
+    CONSUMER_ASSIGNORS(
+            "group.consumer.assignors",
+            "uniform,range",
+            any(Type.LIST),
+            Update.READ_ONLY,
+            "Server-side assignors that members may request. The first is the default."),
+    CONSUMER_MIGRATION(
+            "group.consumer.migration.policy",
+            "bidirectional",
+            any(Type.STRING),
+            Update.READ_ONLY,
+            "Allowed online migration between the classic and consumer protocols: bidirectional, upgrade, downgrade or disabled."),
+    OFFSET_METADATA(
+            "offset.metadata.max.bytes",
+            "4096",
+            ints(0, 10_922),
+            Update.READ_ONLY,
+            "Maximum size of the metadata string in an offset commit."),
+    OFFSETS_RETENTION(
+            "offsets.retention.minutes",
+            "10080",
+            ints(1),
+            Update.READ_ONLY,
+            "Time after which the committed offsets of an empty group expire."),
+    OFFSETS_RETENTION_CHECK(
+            "offsets.retention.check.interval.ms",
+            "600000",
+            longs(1),
+            Update.READ_ONLY,
+            "Interval between checks for expired offsets."),
+    FETCH_SESSIONS(
+            "max.incremental.fetch.session.cache.slots",
+            "1000",
+            ints(0, 1_000_000),
+            Update.READ_ONLY,
+            "Maximum number of cached incremental fetch sessions."),
+    METRICS_LISTENER(
+            "metrics.listener",
+            "http://127.0.0.1:9464",
+            any(Type.STRING),
+            Update.READ_ONLY,
+            "HTTP address of /metrics and /health. An empty value disables them; port 0 selects a free port."),
+    NETWORK_THREADS(
+            "num.network.threads",
+            "0",
+            ints(0, 1024),
+            Update.DYNAMIC,
+            "Number of network I/O threads, or 0 for one per core."),
+    PARTITION_LOOPS(
+            "num.partition.loops",
+            "0",
+            ints(0, 1024),
+            Update.READ_ONLY,
+            "Number of threads that write to partitions, or 0 for one per core."),
+    MAX_CONNECTIONS(
+            "max.connections",
+            "10000",
+            ints(1),
+            Update.DYNAMIC,
+            "Maximum number of client connections. The open file limit (ulimit -n) also applies."),
+    MAX_CONNECTIONS_PER_IP(
+            "max.connections.per.ip",
+            "2147483647",
+            ints(0),
+            Update.DYNAMIC,
+            "Maximum number of connections from one IP address. Further connections are closed."),
+    MAX_CONNECTIONS_OVERRIDES(
+            "max.connections.per.ip.overrides",
+            "",
+            any(Type.STRING),
+            Update.DYNAMIC,
+            "Per-host connection limits, as comma-separated host:count."),
+    MAX_CONNECTION_RATE(
+            "max.connection.creation.rate",
+            "2147483647",
+            ints(1),
+            Update.DYNAMIC,
+            "Maximum new connections per second, averaged over 10 s. Further connections are delayed."),
+    IDLE_MS(
+            "connections.max.idle.ms",
+            "600000",
+            longs(-1),
+            Update.READ_ONLY,
+            "Time after which an idle connection is closed: at least 1000, or -1 for never."),
+    IGNORED_CHANGES(
+            "config.changes.ignored",
+            "",
+            any(Type.STRING),
+            Update.READ_ONLY,
+            "Keys whose dynamic values are ignored, comma-separated. Use it to recover from a dynamic config that locks clients out."),
+    MIRROR_REFRESH(
+            "mirror.metadata.refresh.interval.ms",
+            "60000",
+            ints(100),
+            Update.DYNAMIC,
+            "Interval at which mirrors refresh topic metadata from their source."),
+    MIRROR_FETCHERS(
+            "mirror.num.replica.fetchers",
+            "1",
+            ints(1, 64),
+            Update.DYNAMIC,
+            "Number of fetcher connections per mirror and source broker."),
+    MIRROR_RATE(
+            "mirror.replication.throttled.rate",
+            "9223372036854775807",
+            longs(1),
+            Update.DYNAMIC,
+            "Limit on the combined fetch rate of all mirrors, in bytes per second."),
+    MIRROR_RETRY_INITIAL(
+            "mirror.failed.retry.initial.backoff.ms",
+            "100",
+            ints(1),
+            Update.READ_ONLY,
+            "Initial backoff before a FAILED mirror partition is retried."),
+    MIRROR_RETRY_MAX(
+            "mirror.failed.retry.max.backoff.ms",
+            "300000",
+            ints(1),
+            Update.READ_ONLY,
+            "Maximum backoff before a FAILED mirror partition is retried."),
+    MIRROR_RETRY_ATTEMPTS(
+            "mirror.failed.retry.max.attempts",
+            "20",
+            ints(0),
+            Update.READ_ONLY,
+            "Maximum automatic retries of a FAILED mirror partition. 0 disables them."),
+    MIRROR_FRAME_BYTES(
+            "mirror.fetch.hard.max.bytes",
+            "134217728",
+            ints(1 << 20),
+            Update.READ_ONLY,
+            "Maximum size of a response from a source broker."),
+    MIRROR_IN_FLIGHT(
+            "mirror.fetch.in.flight.max.bytes",
+            "134217728",
+            longs(1 << 20),
+            Update.READ_ONLY,
+            "Maximum bytes fetched but not yet appended, across all mirrors."),
+    MIRROR_SOURCE_HOSTS(
+            "mirror.source.allowed.hosts",
+            "",
+            any(Type.STRING),
+            Update.READ_ONLY,
+            "Hosts that a source may advertise as its brokers, such as *.example.com. If unset, any valid broker address is allowed."),
+    MIRROR_KEY_FILE(
+            "mirror.secrets.key.file",
+            "",
+            any(Type.STRING),
+            Update.READ_ONLY,
+            "File with the key that encrypts mirror credentials. Defaults to mirror-secrets.key in the metadata log directory."),
+    MIRROR_PATHS(
+            "mirror.allowed.paths",
+            "",
+            any(Type.LIST),
+            Update.READ_ONLY,
+            "Files and directories on the broker that a mirror config may reference."),
+    MIRROR_URLS(
+            "mirror.sasl.allowed.urls",
+            "",
+            any(Type.LIST),
+            Update.READ_ONLY,
+            "OAuth token endpoints that a mirror config may use."),
+    MIRROR_CLASSES(
+            "mirror.sasl.allowed.classes",
+            "",
+            any(Type.LIST),
+            Update.READ_ONLY,
+            "Login modules and callback handlers allowed in addition to Kafka's for PLAIN, SCRAM and OAUTHBEARER."),
+    MIRROR_JAAS_OPTIONS(
+            "mirror.sasl.allowed.jaas.options",
+            "",
+            any(Type.LIST),
+            Update.READ_ONLY,
+            "JAAS options allowed for plug-in login modules."),
+    MIRROR_PLUGINS(
+            "mirror.sasl.plugin.path",
+            "",
+            any(Type.LIST),
+            Update.READ_ONLY,
+            "JAR files, or directories of them, that contain SASL plug-ins."),
+    MIRROR_STATE_PARTITIONS(
+            "mirror.state.topic.num.partitions",
+            "50",
+            ints(1, 1000),
+            Update.READ_ONLY,
+            "Partition count of __mirror_state. Applies when the topic is created."),
+    MIRROR_STATE_REPLICAS(
+            "mirror.state.topic.replication.factor",
+            "3",
+            ints(1, Short.MAX_VALUE),
+            Update.READ_ONLY,
+            "Replication factor of __mirror_state and __mirror_ledger, capped at the number of brokers.");
+
+    private enum Update {
+        READ_ONLY,
+        DYNAMIC
+    }
+
+    private final String key;
+    private final String defaultValue;
+    private final ValueRule rule;
+    private final Update update;
+    private final String doc;
+
+    BrokerKey(String key, String defaultValue, ValueRule rule, Update update, String doc) {
+        this.key = key;
+        this.defaultValue = defaultValue;
+        this.rule = rule;
+        this.update = update;
+        this.doc = doc;
+    }
+
+    /** The broker-level default of a topic config. */
+    BrokerKey(TopicKey topic) {
+        this(topic, topic.rule());
+    }
+
+    /** The broker-level default of a topic config, with a narrower range in the server file. */
+    BrokerKey(TopicKey topic, ValueRule rule) {
+        this(
+                topic.brokerKey(),
+                topic.defaultValue(),
+                rule,
+                Update.DYNAMIC,
+                "Default for the topic config " + topic.key() + ".");
+    }
+
+    String key() {
+        return key;
+    }
+
+    /** Empty if the key has no default. */
+    String defaultValue() {
+        return defaultValue;
+    }
+
+    ValueRule rule() {
+        return rule;
+    }
+
+    String doc() {
+        return doc;
+    }
+
+    /** Whether the key can be changed without a restart. */
+    boolean dynamic() {
+        return update == Update.DYNAMIC;
+    }
+
+    /** Checks the type and range of a dynamic update. Returns Kafka's error message, or null if both are valid. */
+    String updateError(String value) {
+        try {
+            rule.validator().ensureValid(key, ConfigDef.parseType(key, value, rule.type()));
+            return null;
+        } catch (ConfigException e) {
+            return e.getMessage();
+        }
+    }
+
+    static Map<String, BrokerKey> byKey() {
+        Map<String, BrokerKey> all = new TreeMap<>();
+        for (BrokerKey each : values()) {
+            all.put(each.key, each);
+        }
+        return all;
+    }
+}

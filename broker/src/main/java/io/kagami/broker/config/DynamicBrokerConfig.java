@@ -1,0 +1,127 @@
+package io.kagami.broker.config;
+
+import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.ConfigFault;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.net.SocketServer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The effective broker configuration: per-broker dynamic configs override cluster-wide ones, which override the server file. Thread-safe. */
+public final class DynamicBrokerConfig implements DynamicConfigValidator {
+    private static final Logger LOG = LoggerFactory.getLogger(DynamicBrokerConfig.class);
+
+    private final BrokerConfig file;
+    private final List<Consumer<BrokerConfig>> followers = new ArrayList<>();
+    private Map<String, String> changed = Map.of();
+    private volatile BrokerConfig now;
+
+    public DynamicBrokerConfig(BrokerConfig file) {
+        this.file = file;
+        this.now = file;
+    }
+
+    public BrokerConfig now() {
+        return now;
+    }
+
+    /** What all logs on their way to another data directory together may copy; 0 holds them up. No key of the file, as in Apache Kafka. */
+    public synchronized long moveBytesPerSecond() {
+        String wanted = changed.get(MOVES_THROTTLE);
+        return wanted == null ? Long.MAX_VALUE : Long.parseLong(wanted.trim());
+    }
+
+    /** Called at once, and whenever something else holds. */
+    public synchronized void follow(Consumer<BrokerConfig> follower) {
+        follower.accept(now);
+        followers.add(follower);
+    }
+
+    /** Takes over what the metadata says. Settings that do not fit the file any more, which can be another after a restart, do not count. */
+    public synchronized void adopt(ClusterImage image) {
+        Map<String, String> wanted =
+                new HashMap<>(image.brokerConfigs().getOrDefault(ClusterImage.ALL_BROKERS, Map.of()));
+        wanted.putAll(image.brokerConfigs().getOrDefault(Integer.toString(file.nodeId()), Map.of()));
+        wanted.keySet().removeAll(file.ignoredChanges());
+        if (wanted.equals(changed)) {
+            return;
+        }
+        changed = wanted;
+        try {
+            now = BrokerConfigReader.withDynamic(file, wanted);
+        } catch (ConfigFault e) {
+            LOG.error("settings that were changed while the broker ran are not used: {}", e.getMessage());
+            return;
+        }
+        Set<String> idle = new TreeSet<>(wanted.keySet());
+        idle.removeAll(BrokerKey.byKey().keySet());
+        idle.removeAll(THROTTLES);
+        LOG.atInfo()
+                .addKeyValue("changed", new TreeMap<>(wanted).keySet())
+                .addKeyValue("withoutMeaningHere", idle)
+                .log("Settings of this broker are changed");
+        followers.forEach(each -> each.accept(now));
+    }
+
+    @Override
+    public Optional<String> problem(Map<String, String> wanted, Map<String, String> together) {
+        Map<String, BrokerKey> known = BrokerKey.byKey();
+        for (Map.Entry<String, String> each : new TreeMap<>(wanted).entrySet()) {
+            String problem = problem(known.get(each.getKey()), each.getKey(), each.getValue());
+            if (problem != null) {
+                return Optional.of(problem);
+            }
+        }
+        try {
+            BrokerConfig then = BrokerConfigReader.withDynamic(file, together);
+            return tooFast(BrokerKey.RECOVERY_THREADS, now.recoveryThreads(), then.recoveryThreads())
+                    .or(() -> tooFast(
+                            BrokerKey.CLEANER_THREADS,
+                            now.cleaning().threads(),
+                            then.cleaning().threads()))
+                    .or(() -> tooFast(BrokerKey.NETWORK_THREADS, now.networkThreads(), then.networkThreads()))
+                    .or(() -> tooManyLoops(then.networkThreads()));
+        } catch (ConfigFault e) {
+            return Optional.of(e.getMessage());
+        }
+    }
+
+    /** @param row null for a key that is not in the table: as with Kafka it may be set, and nothing comes of it */
+    private static String problem(BrokerKey row, String key, String value) {
+        Optional<String> topicKey = TopicConfigs.ofBrokerKey(key);
+        if (topicKey.isPresent()) {
+            return TopicConfigs.problem(Map.of(topicKey.get(), value))
+                    .map(text -> text.replace(" " + topicKey.get() + ":", " " + key + ":"))
+                    .orElse(null);
+        } else if (row != null) {
+            return row.updateError(value);
+        }
+        return KafkaDynamicConfigs.problem(key, value).orElse(null);
+    }
+
+    private Optional<String> tooManyLoops(int wanted) {
+        int most = SocketServer.threadsMax(file.networkThreads());
+        return wanted <= most || wanted == now.networkThreads()
+                ? Optional.empty()
+                : Optional.of(
+                        BrokerKey.NETWORK_THREADS.key() + " can be at most " + most
+                                + " while the broker runs; for more, remove it here, write it into the broker's file and restart");
+    }
+
+    /** Kafka lets threads at most double or halve at a time. */
+    private static Optional<String> tooFast(BrokerKey key, int threads, int wanted) {
+        return wanted >= threads / 2 && wanted <= threads * 2
+                ? Optional.empty()
+                : Optional.of(key.key() + " can at most double or halve at a time: it is " + threads
+                        + " now, not to be " + wanted + " next");
+    }
+}

@@ -1,0 +1,26 @@
+package io.kagami.broker.config;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Validates dynamic broker config updates. Thread-safe. */
+public interface DynamicConfigValidator {
+    /** Bytes per second that all logs on their way to another data directory together may copy. */
+    String MOVES_THROTTLE = "replica.alter.log.dirs.io.max.bytes.per.second";
+
+    /**
+     * Rates that kafka-reassign-partitions sets and removes, and the file does not know. The first two slow down replicas that go to other brokers, of
+     * which there are none.
+     */
+    List<String> THROTTLES =
+            List.of("leader.replication.throttled.rate", "follower.replication.throttled.rate", MOVES_THROTTLE);
+
+    /**
+     * Why this may not be, as a sentence for the client; empty when it may.
+     *
+     * @param wanted all that would be changed of this broker, or of all brokers
+     * @param together what would then be changed of this broker, by either
+     */
+    Optional<String> problem(Map<String, String> wanted, Map<String, String> together);
+}

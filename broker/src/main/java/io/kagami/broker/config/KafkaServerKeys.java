@@ -1,0 +1,94 @@
+package io.kagami.broker.config;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Decides whether a broker key that only Apache Kafka implements may be ignored in a server file. */
+final class KafkaServerKeys {
+    /** Keys of earlier Kafka releases and of its authorizer. */
+    private static final Set<String> OTHERS = Set.of(
+            """
+            advertised.host.name advertised.port allow.everyone.if.no.acl.found auto.include.jmx.reporter
+            broker.id.generation.enable control.plane.listener.name controlled.shutdown.max.retries
+            controlled.shutdown.retry.backoff.ms delegation.token.master.key host.name inter.broker.protocol.version
+            leader.imbalance.per.broker.percentage log.message.downconversion.enable log.message.format.version
+            log.message.timestamp.difference.max.ms offsets.commit.required.acks port reserved.broker.max.id super.users
+            """
+                    .split("\\s+"));
+
+    private static final List<String> PREFIXES = List.of(
+            "zookeeper.",
+            "listener.name.",
+            "password.encoder.",
+            "metrics.jmx.",
+            "kafka.csv.metrics.",
+            "rsm.config.",
+            "rlmm.config.",
+            "confluent.support.",
+            "confluent.metrics.");
+
+    private static final String SECURITY = "is not supported, and ignoring it would weaken security: ";
+    private static final String DURABILITY =
+            "is not supported with this value, and ignoring it would weaken durability: ";
+    private static final String PLAINTEXT = SECURITY
+            + "Kagami's listeners are PLAINTEXT. Remove it to accept that; TLS and SASL towards a source belong in the mirror's config";
+
+    private KafkaServerKeys() {}
+
+    static boolean contains(String key) {
+        return KafkaDynamicConfigs.isOfKafka(key)
+                || OTHERS.contains(key)
+                || PREFIXES.stream().anyMatch(key::startsWith);
+    }
+
+    /** The rest of a sentence that begins with the key, or empty if it may be ignored. Never contains the value. */
+    static Optional<String> refusal(String key, String value) {
+        if (value.isEmpty()) {
+            return Optional.empty();
+        }
+        return switch (key) {
+            case "authorizer.class.name", "principal.builder.class", "allow.everyone.if.no.acl.found" ->
+                unless(
+                        value.equalsIgnoreCase("true"),
+                        SECURITY + "Kagami enforces no ACLs. Remove it to give every client full access");
+            case "create.topic.policy.class.name", "alter.config.policy.class.name", "client.quota.callback.class" ->
+                Optional.of(SECURITY + "Kagami runs no policy or quota plug-ins. Remove it to accept that");
+            case "security.providers" ->
+                Optional.of(SECURITY + "Kagami uses the JVM's providers. Register it in java.security instead");
+            case "security.inter.broker.protocol" -> unless(value.equalsIgnoreCase("PLAINTEXT"), PLAINTEXT);
+            case "ssl.client.auth" -> unless(value.equalsIgnoreCase("none"), PLAINTEXT);
+            case "offsets.topic.replication.factor",
+                    "transaction.state.log.replication.factor",
+                    "transaction.state.log.min.isr" ->
+                unless(value.equals("1"), DURABILITY + "Kagami keeps one replica. Set it to 1 to accept that");
+            case "controller.quorum.voters", "controller.quorum.bootstrap.servers" ->
+                unless(
+                        ValueRule.split(value).size() <= 1,
+                        DURABILITY + "Kagami is a single node and joins no quorum. Remove it to accept that");
+            case "remote.log.storage.system.enable" ->
+                unless(
+                        value.equalsIgnoreCase("false"),
+                        DURABILITY + "Kagami has no tiered storage. Remove it to keep all data on local disks");
+            case "process.roles" ->
+                unless(
+                        ValueRule.split(value).contains("broker"),
+                        "must include broker: Kagami cannot run as a dedicated controller");
+            case "port", "host.name" -> Optional.of("is obsolete; use listeners=PLAINTEXT://HOST:PORT");
+            case "advertised.port", "advertised.host.name" ->
+                Optional.of("is obsolete; use advertised.listeners=PLAINTEXT://HOST:PORT");
+            case "log.message.timestamp.difference.max.ms" ->
+                Optional.of(
+                        "is obsolete; use log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms");
+            default ->
+                key.matches("listener\\.name\\..*\\.max\\.connection.*")
+                        ? Optional.of(
+                                SECURITY + "Kagami has no limits per listener. Set the key without its listener prefix")
+                        : unless(!key.matches("(listener\\.name\\..*\\.)?(ssl|sasl)\\..*"), PLAINTEXT);
+        };
+    }
+
+    private static Optional<String> unless(boolean harmless, String refusal) {
+        return harmless ? Optional.empty() : Optional.of(refusal);
+    }
+}

@@ -1,0 +1,189 @@
+package io.kagami.broker.config;
+
+import io.kagami.broker.BrokerConfig.HostPort;
+import io.kagami.broker.BrokerConfig.Listener;
+import io.kagami.broker.ConfigFault;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Parses and validates listeners and advertised listeners. Resolves host names. */
+final class ListenerReader {
+    private static final Pattern LISTENER =
+            Pattern.compile("([A-Za-z0-9_]+)://(\\[[0-9a-fA-F:.%]+]|[^:\\[\\]/]*):(\\d{1,5})");
+    private static final Pattern HTTP = Pattern.compile("http://(\\[[0-9a-fA-F:.%]+]|[^:\\[\\]/]+):(\\d{1,5})/?");
+
+    private final Function<BrokerKey, String> text;
+    private final BiFunction<BrokerKey, String, ConfigFault> fault;
+    private final Consumer<String> warnings;
+
+    /**
+     * @param text value of a key
+     * @param fault says where the key was set
+     */
+    ListenerReader(
+            Function<BrokerKey, String> text,
+            BiFunction<BrokerKey, String, ConfigFault> fault,
+            Consumer<String> warnings) {
+        this.text = text;
+        this.fault = fault;
+        this.warnings = warnings;
+    }
+
+    List<Listener> listeners() {
+        List<Listener> all = parseListeners(BrokerKey.LISTENERS, true).stream()
+                .map(this::narrowed)
+                .toList();
+        if (all.isEmpty()) {
+            throw fault.apply(BrokerKey.LISTENERS, "must name at least one listener");
+        }
+        Set<String> addresses = new HashSet<>();
+        Map<String, String> protocols = protocols();
+        for (Listener each : all) {
+            String protocol = protocols.getOrDefault(each.name(), each.name());
+            if (!protocol.equalsIgnoreCase("PLAINTEXT")) {
+                throw fault.apply(
+                        BrokerKey.LISTENERS,
+                        "listener " + each.name() + " has the security protocol " + protocol
+                                + "; only PLAINTEXT is supported yet (listener.security.protocol.map names the"
+                                + " protocol of listeners of other names)");
+            }
+            if (each.address().port() != 0 && !addresses.add(each.address().toString())) {
+                throw fault.apply(BrokerKey.LISTENERS, "two listeners on " + each.address());
+            }
+            checkReach(each);
+        }
+        return all;
+    }
+
+    /** Kafka's stock file binds all interfaces but advertises localhost, so loopback serves the same clients. */
+    private Listener narrowed(Listener listener) {
+        if (!listener.address().host().isEmpty()
+                || Boolean.parseBoolean(text.apply(BrokerKey.ALLOW_PLAINTEXT))
+                || parseListeners(BrokerKey.ADVERTISED_LISTENERS, false).stream()
+                        .noneMatch(each -> each.name().equalsIgnoreCase(listener.name())
+                                && Set.of("localhost", "127.0.0.1")
+                                        .contains(each.address().host()))) {
+            return listener;
+        }
+        warnings.accept("listener " + listener + " is advertised as localhost and binds 127.0.0.1 only; set"
+                + " allow.plaintext=true to bind all interfaces, as a container needs");
+        return new Listener(
+                listener.name(), new HostPort("127.0.0.1", listener.address().port()));
+    }
+
+    private void checkReach(Listener listener) {
+        if (loopback(listener.address().host())) {
+            return;
+        }
+        if (!Boolean.parseBoolean(text.apply(BrokerKey.ALLOW_PLAINTEXT))) {
+            throw fault.apply(
+                    BrokerKey.LISTENERS,
+                    "listener " + listener
+                            + " is plaintext and other machines can reach it: anyone there may read and write"
+                            + " all topics. Set allow.plaintext=true if that is meant");
+        }
+        warnings.accept(
+                "listener " + listener + " is plaintext: anyone who can reach it may read and write all topics");
+    }
+
+    private boolean loopback(String host) {
+        if (host.isEmpty()) {
+            return false;
+        }
+        try {
+            for (InetAddress address : InetAddress.getAllByName(host)) {
+                if (!address.isLoopbackAddress()) {
+                    return false;
+                }
+            }
+            return true;
+        } catch (UnknownHostException e) {
+            throw fault.apply(BrokerKey.LISTENERS, "host " + host + " cannot be resolved");
+        }
+    }
+
+    private Map<String, String> protocols() {
+        Map<String, String> result = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        for (String pair : ValueRule.split(text.apply(BrokerKey.SECURITY_MAP))) {
+            String[] parts = pair.split(":", -1);
+            if (parts.length != 2) {
+                throw fault.apply(BrokerKey.SECURITY_MAP, "\"" + pair + "\" is not NAME:PROTOCOL");
+            }
+            result.put(parts[0].strip(), parts[1].strip());
+        }
+        return result;
+    }
+
+    Map<String, HostPort> advertised(List<Listener> listeners) {
+        Map<String, HostPort> result = new LinkedHashMap<>();
+        Map<String, String> names = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        listeners.forEach(each -> names.put(each.name(), each.name()));
+        for (Listener each : parseListeners(BrokerKey.ADVERTISED_LISTENERS, false)) {
+            if (!names.containsKey(each.name())) {
+                throw fault.apply(BrokerKey.ADVERTISED_LISTENERS, "there is no listener " + each.name());
+            }
+            if (each.address().host().equals("0.0.0.0") || each.address().host().equals("::")) {
+                throw fault.apply(BrokerKey.ADVERTISED_LISTENERS, "clients cannot connect to " + each.address());
+            }
+            result.put(names.get(each.name()), each.address());
+        }
+        for (Listener each : listeners) {
+            String host = each.address().host();
+            if (!result.containsKey(each.name()) && (host.isEmpty() || host.equals("0.0.0.0") || host.equals("::"))) {
+                throw fault.apply(
+                        BrokerKey.LISTENERS,
+                        "listener " + each
+                                + " listens on all addresses; advertised.listeners must say which one clients use");
+            }
+        }
+        return result;
+    }
+
+    private List<Listener> parseListeners(BrokerKey key, boolean emptyHost) {
+        List<Listener> all = new ArrayList<>();
+        Set<String> names = new HashSet<>();
+        for (String each : ValueRule.split(text.apply(key))) {
+            Matcher match = LISTENER.matcher(each);
+            if (!match.matches() || Integer.parseInt(match.group(3)) > 65_535) {
+                throw fault.apply(key, "\"" + each + "\" is not NAME://host:port");
+            }
+            if (match.group(2).isEmpty() && !emptyHost) {
+                throw fault.apply(key, "\"" + each + "\" has no host");
+            }
+            if (!names.add(match.group(1))) {
+                throw fault.apply(key, "listener " + match.group(1) + " is named twice");
+            }
+            all.add(new Listener(match.group(1), hostPort(match.group(2), match.group(3))));
+        }
+        return List.copyOf(all);
+    }
+
+    private static HostPort hostPort(String host, String port) {
+        boolean bracketed = host.startsWith("[");
+        return new HostPort(bracketed ? host.substring(1, host.length() - 1) : host, Integer.parseInt(port));
+    }
+
+    HostPort metricsListener() {
+        String value = text.apply(BrokerKey.METRICS_LISTENER);
+        if (value.isEmpty()) {
+            return null;
+        }
+        Matcher match = HTTP.matcher(value);
+        if (!match.matches() || Integer.parseInt(match.group(2)) > 65_535) {
+            throw fault.apply(BrokerKey.METRICS_LISTENER, "\"" + value + "\" is not http://host:port");
+        }
+        return hostPort(match.group(1), match.group(2));
+    }
+}

@@ -1,0 +1,128 @@
+package io.kagami.broker.config;
+
+import io.kagami.broker.api.MetadataErrors;
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.config.ConfigEdits.Changes;
+import io.kagami.broker.config.ConfigEdits.Keys;
+import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.mirror.ConfigAdmission;
+import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.MirrorError;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Changes the configuration of a mirror. */
+public final class MirrorAlteration {
+    private static final int NAMED_MAX = 10;
+
+    private final Cluster cluster;
+    private final ConfigAdmission admission;
+
+    public MirrorAlteration(Cluster cluster, ConfigAdmission admission) {
+        this.cluster = cluster;
+        this.admission = admission;
+    }
+
+    private record Now(MirrorSpec mirror) implements Keys {
+        @Override
+        public boolean isList(String name) {
+            MirrorKey key = MirrorKey.byName().get(name);
+            return key != null && key.type() == ConfigDef.Type.LIST;
+        }
+
+        @Override
+        public String value(String name) {
+            return mirror.configs()
+                    .getOrDefault(name, MirrorKey.byName().get(name).fallback());
+        }
+    }
+
+    /** Completes with null, or with why it was not made; with error 0 it was, and the message says what follows from it. */
+    public CompletableFuture<Refusal> alter(String name, Changes wanted, boolean validateOnly) {
+        return admission.inOrder(() -> alterNow(name, wanted, validateOnly));
+    }
+
+    private CompletableFuture<Refusal> alterNow(String name, Changes wanted, boolean validateOnly) {
+        MirrorSpec mirror = cluster.image().mirrors().get(name);
+        if (mirror == null) {
+            return refused(
+                    new Refusal(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror '" + name + "'."));
+        }
+        Map<String, String> changes = new HashMap<>();
+        Refusal refusal =
+                wanted.collect(new Now(mirror), mirror.configs(), changes).orElse(null);
+        if (refusal == null) {
+            refusal = pinned(mirror, changes);
+        }
+        if (refusal != null) {
+            return refused(refusal);
+        }
+        ConfigAdmission.Admitted admitted;
+        try {
+            admitted = admission.admit(name, mirror.configs(), changes, validateOnly);
+        } catch (Refused e) {
+            return refused(new Refusal(e.errorCode(), e.getMessage()));
+        }
+        List<String> notes = new ArrayList<>();
+        admitted.warnings().forEach(warning -> notes.add("Warning: " + warning));
+        paused(name, admitted.config().exclude()).ifPresent(notes::add);
+        Refusal note = notes.isEmpty() ? null : new Refusal((short) 0, String.join("\n", notes));
+        if (validateOnly) {
+            return CompletableFuture.completedFuture(note);
+        }
+        return cluster.alterMirrorConfigs(name, admitted.changes())
+                .handle((image, failure) -> failure == null ? note : MetadataErrors.refusalIn(failure))
+                .toCompletableFuture();
+    }
+
+    private static CompletableFuture<Refusal> refused(Refusal refusal) {
+        return CompletableFuture.completedFuture(refusal);
+    }
+
+    /** What is here came from that cluster: with another one it is another mirror. */
+    private Refusal pinned(MirrorSpec mirror, Map<String, String> changes) {
+        String key = MirrorKey.SOURCE_CLUSTER_ID.key();
+        String now = mirror.sourceClusterId() != null
+                ? mirror.sourceClusterId()
+                : mirror.configs().get(key);
+        boolean used = mirror.sourceClusterId() != null
+                || cluster.image().topics().values().stream()
+                        .anyMatch(topic -> mirror.name().equals(topic.mirror()));
+        if (!changes.containsKey(key) || now == null || !used || now.equals(changes.get(key))) {
+            return null;
+        }
+        return new Refusal(
+                Errors.INVALID_CONFIG.code(),
+                "mirror configuration: " + key + " is " + now + " for good, because mirror '" + mirror.name()
+                        + "' has met that cluster, and can't become " + changes.get(key)
+                        + ": create another mirror for another source");
+    }
+
+    /** A note on the running topics that the exclude list pauses. */
+    private Optional<String> paused(String mirror, TopicSelector exclude) {
+        List<String> topics = cluster.image().topics().values().stream()
+                .filter(topic -> mirror.equals(topic.mirror()) && topic.desired() == Desired.MIRRORING)
+                .map(TopicImage::name)
+                .filter(topic -> exclude.excludedBy(topic) != null)
+                .sorted()
+                .toList();
+        if (topics.isEmpty()) {
+            return Optional.empty();
+        }
+        String named = String.join(", ", topics.subList(0, Math.min(NAMED_MAX, topics.size())));
+        String more = topics.size() > NAMED_MAX ? " and " + (topics.size() - NAMED_MAX) + " more" : "";
+        return Optional.of("topics.exclude matches running topics, which are paused: " + named + more
+                + "; they stay read-only, only a stop makes them writable");
+    }
+}

@@ -1,0 +1,197 @@
+package io.kagami.broker.config;
+
+import io.kagami.broker.ConfigFault;
+import io.kagami.protocol.config.ConfigText;
+import io.kagami.protocol.config.InvalidConfig;
+import io.kagami.protocol.config.PropertiesFile;
+import io.kagami.protocol.config.Spelling;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Reduces a server file, which may have been written for Apache Kafka, to valid values of {@link BrokerKey}s. */
+final class ServerFile {
+    /** @param where {@code file:line}, or the command line */
+    record Entry(String value, String where) {}
+
+    /** Another Kafka key for a number; {@code factor} converts its unit. */
+    private record Synonym(BrokerKey key, long factor) {}
+
+    private static final long HOUR_MS = 3_600_000;
+    private static final Map<String, BrokerKey> KNOWN = BrokerKey.byKey();
+    private static final Map<String, Synonym> SYNONYMS = Map.of(
+            "broker.id", new Synonym(BrokerKey.NODE_ID, 1),
+            "log.roll.hours", new Synonym(BrokerKey.ROLL_MS, HOUR_MS),
+            "log.roll.jitter.hours", new Synonym(BrokerKey.ROLL_JITTER, HOUR_MS),
+            "log.flush.scheduler.interval.ms", new Synonym(BrokerKey.FLUSH_MS, 1));
+
+    private final PropertiesFile file;
+    private final Map<String, Entry> entries = new LinkedHashMap<>();
+    private final List<String> ignored = new ArrayList<>();
+    private final List<String> errors = new ArrayList<>();
+    private final List<String> warnings;
+
+    /**
+     * @param variables names of the process's environment variables
+     * @throws ConfigFault with every refused key and invalid value
+     */
+    ServerFile(PropertiesFile file, Set<String> variables) {
+        this.file = file;
+        warnings = new ArrayList<>(file.warnings());
+        file.values().forEach(this::review);
+        if (!errors.isEmpty()) {
+            throw new ConfigFault(String.join("\n", errors));
+        }
+        List<String> closed = dropControllerListeners(BrokerKey.LISTENERS);
+        dropControllerListeners(BrokerKey.ADVERTISED_LISTENERS);
+        if (!ignored.isEmpty()) {
+            warnings.add("Ignoring Apache Kafka keys that have no effect in Kagami: " + String.join(", ", ignored)
+                    + (closed.isEmpty() ? "" : ". Controller listeners are not opened: " + String.join(", ", closed)));
+        }
+        warnOfUnread(variables);
+    }
+
+    /** @param overrides {@code key=value} of the command line */
+    static ServerFile read(Path path, List<String> overrides) {
+        Map<String, String> values = new LinkedHashMap<>();
+        for (String assignment : overrides) {
+            int at = assignment.indexOf('=');
+            if (at <= 0) {
+                throw new ConfigFault("--override needs key=value, not \"" + ConfigText.key(assignment) + "\"");
+            }
+            values.put(
+                    assignment.substring(0, at).strip(),
+                    assignment.substring(at + 1).strip());
+        }
+        try {
+            return new ServerFile(
+                    PropertiesFile.read(path, values, PathValues::namesLiteralDirectory),
+                    System.getenv().keySet());
+        } catch (InvalidConfig e) {
+            throw new ConfigFault(e.getMessage(), e);
+        }
+    }
+
+    Map<String, Entry> entries() {
+        return entries;
+    }
+
+    List<String> warnings() {
+        return warnings;
+    }
+
+    private void review(String key, String value) {
+        if (KNOWN.containsKey(key)) {
+            accept(KNOWN.get(key), value);
+        } else if (SYNONYMS.containsKey(key)) {
+            acceptSynonym(key, value);
+        } else if (KafkaServerKeys.contains(key)) {
+            KafkaServerKeys.refusal(key, value)
+                    .ifPresentOrElse(
+                            reason -> errors.add(subject(key) + reason), () -> ignored.add(ConfigText.key(key)));
+        } else {
+            errors.add(file.where(key) + ": unknown key " + ConfigText.key(key) + "; " + advice(key));
+        }
+    }
+
+    private void accept(BrokerKey row, String value) {
+        String key = row.key();
+        String violation = row.rule().violation(row.rule().normalize(value));
+        if (violation != null) {
+            refuseValue(key, violation);
+            return;
+        }
+        try {
+            PathValues.warnings(row, value).forEach(warning -> warnings.add(subject(key) + warning));
+        } catch (InvalidPathException e) {
+            refuseValue(key, "must be a valid path (" + e.getReason() + ")");
+        }
+        entries.put(key, new Entry(value, file.where(key)));
+    }
+
+    /** As in Kafka, the main key takes precedence, and the two names of the node id must agree. */
+    private void acceptSynonym(String key, String value) {
+        Synonym synonym = SYNONYMS.get(key);
+        String mainKey = synonym.key().key();
+        String mainValue = file.values().get(mainKey);
+        boolean nodeId = synonym.key() == BrokerKey.NODE_ID;
+        if (nodeId && value.equals("-1")) {
+            ignored.add(key); // Kafka's default, which means "not set"
+            return;
+        }
+        String converted;
+        try {
+            converted = Long.toString(Math.multiplyExact(Long.parseLong(value), synonym.factor()));
+        } catch (NumberFormatException | ArithmeticException e) {
+            refuseValue(key, "must be an integer in the range of " + mainKey);
+            return;
+        }
+        String violation = synonym.key().rule().violation(converted);
+        if (violation != null) {
+            refuseValue(key, "sets " + mainKey + ", which " + violation);
+        } else if (mainValue == null) {
+            entries.put(mainKey, new Entry(converted, file.where(key)));
+        } else if (nodeId && !mainValue.equals(converted)) {
+            errors.add(subject(key) + "differs from its synonym node.id at " + file.where(mainKey) + "; set only one");
+        }
+    }
+
+    /** Shows the value as it was written: what a config provider returned may be secret. */
+    private void refuseValue(String key, String violation) {
+        errors.add(subject(key) + violation + ", not \"" + ConfigText.escape(file.written(key)) + "\"");
+    }
+
+    private String subject(String key) {
+        return file.where(key) + ": " + ConfigText.key(key) + " ";
+    }
+
+    private static String advice(String key) {
+        Set<String> candidates = new HashSet<>(KNOWN.keySet());
+        candidates.addAll(KafkaDynamicConfigs.kafkaNames());
+        return TopicConfigs.brokerKey(key)
+                .or(() -> Spelling.closest(key, candidates))
+                .map(closest -> "did you mean " + closest + "?")
+                .orElse("correct or remove it");
+    }
+
+    /** Every open listener serves clients, which a controller listener must not. Returns the dropped listeners. */
+    private List<String> dropControllerListeners(BrokerKey key) {
+        List<String> names = ValueRule.split(file.values().getOrDefault("controller.listener.names", ""));
+        Entry entry = entries.get(key.key());
+        if (entry == null || names.isEmpty()) {
+            return List.of();
+        }
+        Map<Boolean, List<String>> byRole = ValueRule.split(entry.value()).stream()
+                .collect(Collectors.partitioningBy(
+                        listener -> names.stream().anyMatch(listener.split(":", 2)[0]::equalsIgnoreCase)));
+        entries.put(key.key(), new Entry(String.join(",", byRole.get(false)), entry.where()));
+        return byRole.get(true).stream().map(ConfigText::escape).toList();
+    }
+
+    /** The start scripts of Kafka's container images turn such variables into keys. */
+    private void warnOfUnread(Set<String> variables) {
+        List<String> unread = variables.stream()
+                .filter(name -> name.startsWith("KAFKA_") && namesKey(name))
+                .filter(name -> file.values().keySet().stream()
+                        .noneMatch(key -> file.written(key).contains(":" + name + "}")))
+                .map(ConfigText::escape)
+                .sorted()
+                .toList();
+        if (!unread.isEmpty()) {
+            warnings.add("These environment variables are not read: " + String.join(", ", unread)
+                    + ". Set their keys in the file, for example as key=${env:VARIABLE}, or with --override");
+        }
+    }
+
+    private static boolean namesKey(String variable) {
+        String key = variable.substring("KAFKA_".length()).replace('_', '.').toLowerCase(Locale.ROOT);
+        return key.startsWith("cfg.") || KNOWN.containsKey(key) || KafkaServerKeys.contains(key);
+    }
+}

@@ -1,0 +1,6 @@
+/**
+ * Configuration. {@code BrokerKey} and {@code TopicKey} define each key once. {@code ServerFile} validates a properties file against them,
+ * {@code BrokerConfigReader} builds the typed configuration, and {@code DynamicBrokerConfig} applies dynamic updates to it.
+ * The other classes describe and alter one config resource type each.
+ */
+package io.kagami.broker.config;
