@@ -1,234 +1,124 @@
 package io.kagami.protocol;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * JSON on one line, both ways: maps (with string keys, order kept), lists, strings, whole numbers of 64 bits, other numbers as doubles,
- * booleans and null. Reading is strict and bounded in depth.
+ * Converts between single-line JSON and maps, lists, strings, longs, doubles, booleans and null. It uses Jackson's streaming API,
+ * because the broker reads the ledger at startup and loading databind would delay that.
  */
 public final class JsonText {
     private static final int DEPTH_MAX = 64;
+    private static final JsonFactory FACTORY = JsonFactory.builder()
+            .enable(JsonWriteFeature.ESCAPE_NON_ASCII)
+            .disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE)
+            .streamReadConstraints(
+                    StreamReadConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
+            .build();
 
-    private final String text;
-    private int at;
+    private JsonText() {}
 
-    private JsonText(String text) {
-        this.text = text;
-    }
-
+    /** Returns printable ASCII. Map order is kept, and values of other types are written as strings. */
     public static String write(Object value) {
-        StringBuilder out = new StringBuilder();
-        write(out, value);
-        return out.toString();
+        StringWriter text = new StringWriter();
+        try (JsonGenerator out = FACTORY.createGenerator(text)) {
+            writeValue(out, value);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        // DEL is the only control character that Jackson does not escape.
+        return text.toString().replace("\177", "\\u007f");
     }
 
-    /** @throws IllegalArgumentException when the text is not one JSON value, naming the position */
+    /** @throws IllegalArgumentException with the position, if the text is not exactly one JSON value */
     public static Object read(String text) {
-        JsonText json = new JsonText(text);
-        Object value = json.value(0);
-        json.space();
-        if (json.at < text.length()) {
-            throw json.wrong("something behind the end");
+        try (JsonParser in = FACTORY.createParser(text)) {
+            return readDocument(in);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
-        return value;
     }
 
-    private static void write(StringBuilder out, Object value) {
+    private static void writeValue(JsonGenerator out, Object value) throws IOException {
         if (value instanceof Map<?, ?> map) {
-            out.append('{');
-            for (Iterator<? extends Map.Entry<?, ?>> it = map.entrySet().iterator(); it.hasNext(); ) {
-                Map.Entry<?, ?> entry = it.next();
-                string(out, String.valueOf(entry.getKey()));
-                out.append(':');
-                write(out, entry.getValue());
-                out.append(it.hasNext() ? "," : "");
+            out.writeStartObject();
+            for (Map.Entry<?, ?> entry : map.entrySet()) {
+                out.writeFieldName(String.valueOf(entry.getKey()));
+                writeValue(out, entry.getValue());
             }
-            out.append('}');
+            out.writeEndObject();
         } else if (value instanceof List<?> list) {
-            out.append('[');
-            for (Iterator<?> it = list.iterator(); it.hasNext(); ) {
-                write(out, it.next());
-                out.append(it.hasNext() ? "," : "");
+            out.writeStartArray();
+            for (Object element : list) {
+                writeValue(out, element);
             }
-            out.append(']');
+            out.writeEndArray();
         } else if (value == null || value instanceof Boolean || value instanceof Number) {
-            out.append(value);
+            out.writeObject(value);
         } else {
-            string(out, value.toString());
+            out.writeString(value.toString());
         }
     }
 
-    private static void string(StringBuilder out, String text) {
-        out.append('"');
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c == '"' || c == '\\') {
-                out.append('\\').append(c);
-            } else if (c < ' ' || c > '~') {
-                out.append(String.format("\\u%04x", (int) c));
-            } else {
-                out.append(c);
+    private static Object readDocument(JsonParser in) throws IOException {
+        try {
+            if (in.nextToken() == null) {
+                throw new JsonParseException(in, "the text is empty");
             }
-        }
-        out.append('"');
-    }
-
-    private Object value(int depth) {
-        if (depth > DEPTH_MAX) {
-            throw wrong("more than " + DEPTH_MAX + " levels");
-        }
-        space();
-        char c = peek();
-        if (c == '{') {
-            return map(depth);
-        } else if (c == '[') {
-            return list(depth);
-        } else if (c == '"') {
-            return string();
-        } else if (word("true")) {
-            return true;
-        } else if (word("false")) {
-            return false;
-        } else if (word("null")) {
-            return null;
-        }
-        return number();
-    }
-
-    private Map<String, Object> map(int depth) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        at++;
-        space();
-        if (peek() == '}') {
-            at++;
-            return map;
-        }
-        while (true) {
-            space();
-            if (peek() != '"') {
-                throw wrong("a name is missing");
+            Object value = readValue(in);
+            if (in.nextToken() != null) {
+                throw new JsonParseException(in, "unexpected content after the value");
             }
-            String key = string();
-            space();
-            expect(':');
-            map.put(key, value(depth + 1));
-            space();
-            if (peek() == '}') {
-                at++;
-                return map;
-            }
-            expect(',');
+            return value;
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException(
+                    "invalid JSON at position " + in.currentLocation().getCharOffset() + ": "
+                            + Printable.text(e.getOriginalMessage()),
+                    e);
         }
     }
 
-    private List<Object> list(int depth) {
-        List<Object> list = new ArrayList<>();
-        at++;
-        space();
-        if (peek() == ']') {
-            at++;
-            return list;
-        }
-        while (true) {
-            list.add(value(depth + 1));
-            space();
-            if (peek() == ']') {
-                at++;
-                return list;
-            }
-            expect(',');
-        }
-    }
-
-    private String string() {
-        StringBuilder out = new StringBuilder();
-        at++;
-        while (peek() != '"') {
-            char c = text.charAt(at++);
-            if (c < ' ') {
-                throw wrong("a control character in a string");
-            }
-            out.append(c == '\\' ? escaped() : c);
-        }
-        at++;
-        return out.toString();
-    }
-
-    private char escaped() {
-        char c = peek();
-        at++;
-        return switch (c) {
-            case '"', '\\', '/' -> c;
-            case 'b' -> '\b';
-            case 'f' -> '\f';
-            case 'n' -> '\n';
-            case 'r' -> '\r';
-            case 't' -> '\t';
-            case 'u' -> {
-                if (at + 4 > text.length()) {
-                    throw wrong("it ends in a string");
-                }
-                int code = 0;
-                for (int i = 0; i < 4; i++) {
-                    int digit = Character.digit(text.charAt(at++), 16);
-                    if (digit < 0) {
-                        throw wrong("\\u needs four hex digits");
-                    }
-                    code = code * 16 + digit;
-                }
-                yield (char) code;
-            }
-            default -> throw wrong("\\" + c + " means nothing");
+    private static Object readValue(JsonParser in) throws IOException {
+        return switch (in.currentToken()) {
+            case START_OBJECT -> readObject(in);
+            case START_ARRAY -> readArray(in);
+            case VALUE_STRING -> in.getText();
+            case VALUE_NUMBER_INT -> in.getLongValue();
+            case VALUE_NUMBER_FLOAT -> in.getDoubleValue();
+            case VALUE_TRUE, VALUE_FALSE -> in.getBooleanValue();
+            case VALUE_NULL -> null;
+            default -> throw new JsonParseException(in, "expected a value");
         };
     }
 
-    private Object number() {
-        int from = at;
-        while (at < text.length() && "+-.0123456789eE".indexOf(text.charAt(at)) >= 0) {
-            at++;
+    private static Map<String, Object> readObject(JsonParser in) throws IOException {
+        Map<String, Object> map = new LinkedHashMap<>();
+        while (in.nextToken() != JsonToken.END_OBJECT) {
+            String name = in.currentName();
+            in.nextToken();
+            map.put(name, readValue(in));
         }
-        String digits = text.substring(from, at);
-        try {
-            return digits.matches("-?[0-9]+") ? (Object) Long.valueOf(digits) : (Object) Double.valueOf(digits);
-        } catch (NumberFormatException e) {
-            at = from;
-            throw wrong("neither a value nor a number of 64 bits");
-        }
+        return map;
     }
 
-    private boolean word(String word) {
-        if (text.startsWith(word, at)) {
-            at += word.length();
-            return true;
+    private static List<Object> readArray(JsonParser in) throws IOException {
+        List<Object> list = new ArrayList<>();
+        while (in.nextToken() != JsonToken.END_ARRAY) {
+            list.add(readValue(in));
         }
-        return false;
-    }
-
-    private void expect(char c) {
-        if (peek() != c) {
-            throw wrong("'" + c + "' is missing");
-        }
-        at++;
-    }
-
-    private void space() {
-        while (at < text.length() && " \t\r\n".indexOf(text.charAt(at)) >= 0) {
-            at++;
-        }
-    }
-
-    private char peek() {
-        if (at >= text.length()) {
-            throw wrong("it ends too early");
-        }
-        return text.charAt(at);
-    }
-
-    private IllegalArgumentException wrong(String what) {
-        return new IllegalArgumentException("no JSON at position " + at + ": " + what);
+        return list;
     }
 }

@@ -48,4 +48,11 @@ class JsonTextTest {
                     .hasMessageContaining("position");
         }
     }
+
+    @Test
+    void escapesInStoredLedgersAreRead() {
+        String value = "\n\177\u00fc\ud800\"\\";
+        assertThat(JsonText.read("\"\\u000a\\u007f\\u00fc\\ud800\\\"\\\\\"")).isEqualTo(value);
+        assertThat(JsonText.write(value)).isEqualTo("\"\\n\\u007f\\u00fc\\ud800\\\"\\\\\"");
+    }
 }
