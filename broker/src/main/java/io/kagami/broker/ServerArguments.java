@@ -1,43 +1,38 @@
 package io.kagami.broker;
 
-import io.kagami.protocol.config.ConfigText;
+import io.kagami.broker.command.CommandSyntax;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
+import picocli.CommandLine.ParseResult;
 
 /** The command line of {@code kagami server}. An option's value follows a space or an equals sign. */
 record ServerArguments(Path file, List<String> overrides) {
-    /** @throws IllegalArgumentException on wrong usage */
+    /** @throws IllegalArgumentException on a usage error */
     static ServerArguments parse(String... args) {
-        Path file = null;
-        List<String> overrides = new ArrayList<>();
-        Deque<String> rest = new ArrayDeque<>(List.of(args));
-        while (!rest.isEmpty()) {
-            String arg = rest.remove();
-            String[] option = arg.split("=", 2);
-            if (option[0].equals("--config")) {
-                file = Path.of(value(option, rest));
-            } else if (option[0].equals("--override")) {
-                overrides.add(value(option, rest));
-            } else if (file == null && !arg.startsWith("-")) {
-                file = Path.of(arg);
-            } else {
-                throw new IllegalArgumentException("unknown argument " + ConfigText.escape(option[0]));
-            }
+        CommandSpec command = CommandSpec.create()
+                .addOption(CommandSyntax.valueOption("--config").build())
+                .addOption(CommandSyntax.valueOption("--override")
+                        .type(List.class)
+                        .auxiliaryTypes(String.class)
+                        .build())
+                .addPositional(PositionalParamSpec.builder()
+                        .index("0")
+                        .arity("0..1")
+                        .type(String.class)
+                        .build());
+        ParseResult parsed = CommandSyntax.parse(command, args);
+        String positional = parsed.matchedPositionalValue(0, null);
+        if (positional != null && parsed.hasMatchedOption("--config")) {
+            throw new IllegalArgumentException(
+                    "specify either FILE or --config FILE; each key=value needs its own --override");
         }
+        String file = parsed.matchedOptionValue("--config", positional);
         if (file == null) {
             throw new IllegalArgumentException("a configuration file is required");
         }
-        return new ServerArguments(file, List.copyOf(overrides));
-    }
-
-    private static String value(String[] option, Deque<String> rest) {
-        String value = option.length == 2 ? option[1] : rest.poll();
-        if (value == null || value.isEmpty()) {
-            throw new IllegalArgumentException(option[0] + " requires a value");
-        }
-        return value;
+        return new ServerArguments(
+                Path.of(file), List.copyOf(parsed.matchedOptionValue("--override", List.<String>of())));
     }
 }

@@ -21,4 +21,27 @@ class ServerArgumentsTest {
     void wrongUsageIsExplained(String line, String reason) {
         assertThatThrownBy(() -> ServerArguments.parse(line.split(" "))).hasMessageContaining(reason);
     }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "f --overide=a=canary",
+                "f a=canary",
+                "--config f a=canary",
+                "--config --override=a=canary",
+                "--config="
+            })
+    void usageErrorsOmitValues(String line) {
+        assertThatThrownBy(() -> ServerArguments.parse(line.split(" ")))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageNotContaining("canary");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a=${env:PATH}", "a=b,c", "a=\"b c\"", "a=", "@pom.xml"})
+    void overridesArePassedOnVerbatim(String value) {
+        assertThat(ServerArguments.parse("f", "--override", value, "--override=" + value)
+                        .overrides())
+                .containsExactly(value, value);
+    }
 }

@@ -12,6 +12,11 @@ public final class Printable {
         return escape(name, CHARACTERS_MAX, false);
     }
 
+    /** Like {@link #of}, but also escapes the double quote that delimits the value of a log field. */
+    public static String logValue(String name) {
+        return of(name).replace("\"", "\\\"");
+    }
+
     /** For messages and patterns: backslashes stay, and the limit is 8,000 characters. */
     public static String text(String message) {
         return escape(message, TEXT_CHARACTERS_MAX, true);

@@ -15,6 +15,7 @@ import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.FileReason;
 import io.kagami.log.segment.FileNames;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.Causes;
 import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
@@ -239,7 +240,8 @@ public final class Adoption {
                 cluster.change(record).toCompletableFuture().join();
             }
         } catch (CompletionException e) {
-            String why = e.getCause() instanceof Refused ? e.getCause().getMessage() : String.valueOf(e.getCause());
+            Throwable cause = Causes.of(e);
+            String why = cause instanceof Refused ? cause.getMessage() : String.valueOf(cause);
             throw new AdoptionFailed("a topic cannot be registered: " + why, e);
         }
     }

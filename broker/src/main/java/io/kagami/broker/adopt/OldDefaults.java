@@ -29,8 +29,7 @@ final class OldDefaults {
     static Map<String, String> read(Path file) {
         try {
             // Other keys may refer to secrets that only the old broker can resolve.
-            return PropertiesFile.read(file, Map.of(), (key, value) -> !setsTopicDefault(key))
-                    .values();
+            return PropertiesFile.readSelected(file, OldDefaults::setsTopicDefault);
         } catch (InvalidConfig e) {
             throw new AdoptionFailed("cannot read the old configuration: " + e.getMessage(), e);
         }

@@ -17,15 +17,11 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -38,22 +34,17 @@ public final class StorageCommand {
     static final int FAILED = 1;
     static final int USAGE = 2;
 
-    private static final Set<String> FILES = Set.of("--config", "--old-config", "--metadata");
     private static final String HELP =
             "usage: kagami storage adopt DIR... --config FILE [--old-config FILE] [--metadata DIR] [--move] [--yes]\n"
                     + "Try 'kagami storage adopt --help'.";
 
-    /** What the command line says. */
-    private record Options(
-            List<Path> directories, Path config, Path oldConfig, Path metadata, boolean move, boolean yes) {}
-
     private final PrintStream out;
-    private final Options options;
+    private final AdoptArguments options;
     private final BrokerConfig config;
     private final Path target;
     private final List<String> notes = new ArrayList<>();
 
-    private StorageCommand(PrintStream out, Options options, BrokerConfig config) {
+    private StorageCommand(PrintStream out, AdoptArguments options, BrokerConfig config) {
         this.out = out;
         this.options = options;
         this.config = config;
@@ -68,9 +59,9 @@ public final class StorageCommand {
     }
 
     static int run(String[] args, PrintStream out, PrintStream err) {
-        Options options;
+        AdoptArguments options;
         try {
-            options = parse(args);
+            options = AdoptArguments.parse(args);
         } catch (IllegalArgumentException e) {
             err.println("kagami storage: " + e.getMessage() + "\n" + HELP);
             return USAGE;
@@ -87,44 +78,6 @@ public final class StorageCommand {
         return FAILED;
     }
 
-    private static Options parse(String[] args) {
-        Deque<String> rest = new ArrayDeque<>(List.of(args));
-        if (!"adopt".equals(rest.poll())) {
-            throw new IllegalArgumentException("the one thing it can do is 'adopt'");
-        }
-        List<Path> directories = new ArrayList<>();
-        Map<String, Path> files = new HashMap<>();
-        Set<String> flags = new HashSet<>();
-        while (!rest.isEmpty()) {
-            String arg = rest.remove();
-            String[] option = arg.split("=", 2);
-            if (FILES.contains(option[0])) {
-                String value = option.length == 2 ? option[1] : rest.poll();
-                if (value == null || value.isEmpty()) {
-                    throw new IllegalArgumentException(option[0] + " requires a value");
-                }
-                files.put(option[0], Path.of(value));
-            } else if (arg.equals("--move") || arg.equals("--yes")) {
-                flags.add(arg);
-            } else if (arg.startsWith("-")) {
-                throw new IllegalArgumentException("unknown option " + arg);
-            } else {
-                directories.add(Path.of(arg));
-            }
-        }
-        if (directories.isEmpty() || !files.containsKey("--config")) {
-            throw new IllegalArgumentException(
-                    directories.isEmpty() ? "name a directory to adopt" : "--config FILE is needed");
-        }
-        return new Options(
-                List.copyOf(directories),
-                files.get("--config"),
-                files.get("--old-config"),
-                files.get("--metadata"),
-                flags.contains("--move"),
-                flags.contains("--yes"));
-    }
-
     private int run(DirectoryLocks locks) throws IOException {
         locks.take(target);
         Optional<Journal> unfinished = Adoption.pending(target);
@@ -137,7 +90,7 @@ public final class StorageCommand {
             throw new AdoptionFailed(target + " is the data directory of this very Kagami");
         }
         Way way = options.move() || inPlace ? Way.MOVE : Way.COPY;
-        AdoptionPlan plan = AdoptionPlan.make(source.catalog(), source.logs(), inherited(source), new Here());
+        AdoptionPlan plan = AdoptionPlan.make(source.catalog(), source.logs(), inherited(source), new Destination());
         print(source, plan, way);
         if (plan.empty()) {
             out.println("There is nothing to adopt.");
@@ -276,7 +229,7 @@ public final class StorageCommand {
         lines.forEach(line -> out.println(String.format(format, (Object[]) line).stripTrailing()));
         notes.addAll(plan.notes());
         String theirs = source.catalog().clusterId();
-        String here = new Here().state().clusterId();
+        String here = new Destination().state().clusterId();
         String ours = here != null ? here : config.clusterId();
         if (!theirs.equals(ours)) {
             notes.add("This Kagami " + (ours == null ? "gets a cluster id of its own" : "is the cluster " + ours)
@@ -302,7 +255,7 @@ public final class StorageCommand {
     }
 
     /** This Kagami, as it is before the adoption. */
-    private final class Here implements AdoptionPlan.Target {
+    private final class Destination implements AdoptionPlan.Target {
         private final ClusterState state = ClusterReader.read(config.metadataDir());
 
         @Override

@@ -29,6 +29,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.Causes;
 import io.kagami.raft.FileRaftStore;
 import io.kagami.raft.ProposalFailed;
 import io.kagami.raft.RaftLoop;
@@ -193,7 +194,7 @@ public final class RaftCluster implements Cluster {
             try {
                 registered.join();
             } catch (CompletionException e) {
-                throw new IllegalStateException("cannot listen to the metadata", e.getCause());
+                throw new IllegalStateException("cannot listen to the metadata", Causes.of(e));
             }
         }
     }

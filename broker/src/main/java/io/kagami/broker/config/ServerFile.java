@@ -45,6 +45,7 @@ final class ServerFile {
     ServerFile(PropertiesFile file, Set<String> variables) {
         this.file = file;
         warnings = new ArrayList<>(file.warnings());
+        errors.addAll(file.unresolved());
         file.values().forEach(this::review);
         if (!errors.isEmpty()) {
             throw new ConfigFault(String.join("\n", errors));
@@ -72,7 +73,7 @@ final class ServerFile {
         }
         try {
             return new ServerFile(
-                    PropertiesFile.read(path, values, PathValues::namesLiteralDirectory),
+                    PropertiesFile.readResolvable(path, values, PathValues::namesLiteralDirectory),
                     System.getenv().keySet());
         } catch (InvalidConfig e) {
             throw new ConfigFault(e.getMessage(), e);

@@ -106,7 +106,7 @@ final class MarkerRepair {
                     }
                     LOG.atLevel(failure == null ? Level.INFO : Level.WARN)
                             .addKeyValue("partition", open.at())
-                            .addKeyValue("transactionalId", Printable.of(end.id()))
+                            .addKeyValue("transactionalId", Printable.logValue(end.id()))
                             .addKeyValue("producerId", open.producerId())
                             .addKeyValue("firstOffset", open.firstOffset())
                             .addKeyValue("outcome", end.commit() ? "commit" : "abort")

@@ -195,7 +195,7 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
     void done(Outcome outcome) {
         for (Outcome.Transition moved : outcome.transitions()) {
             LOG.atInfo()
-                    .addKeyValue("group", Printable.of(moved.groupId()))
+                    .addKeyValue("group", Printable.logValue(moved.groupId()))
                     .addKeyValue("from", moved.from())
                     .addKeyValue("to", moved.to())
                     .addKeyValue("generation", moved.generation())
@@ -215,7 +215,7 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
         forgotten = Set.of();
         LOG.atWarn()
                 .addKeyValue("partition", name())
-                .addKeyValue("group", Printable.of(outcome.groupId()))
+                .addKeyValue("group", Printable.logValue(outcome.groupId()))
                 .addKeyValue("records", outcome.records().size())
                 .addKeyValue("reason", why.toString())
                 .log("Group records were not written");

@@ -95,7 +95,7 @@ final class TxnMarkers {
                     }
                     LOG.atDebug()
                             .addKeyValue("partition", at)
-                            .addKeyValue("transactionalId", Printable.of(end.id()))
+                            .addKeyValue("transactionalId", Printable.logValue(end.id()))
                             .addKeyValue("reason", why.toString())
                             .log("A marker could not be written; trying again");
                     try {

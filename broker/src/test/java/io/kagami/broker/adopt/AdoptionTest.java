@@ -454,4 +454,35 @@ class AdoptionTest {
         assertThat(new TailCheck(new FileDisk(), log).wholeUpTo(0)).isEqualTo(7);
         assertThat(new TailCheck(new FileDisk(), log).wholeUpTo(9)).isEqualTo(9);
     }
+
+    @Test
+    void optionsAndDirectoriesMayBeMixed() {
+        assertThat(AdoptArguments.parse("adopt", "a", "--config=c", "--yes", "b", "--metadata", "m", "--yes"))
+                .isEqualTo(new AdoptArguments(
+                        List.of(Path.of("a"), Path.of("b")), Path.of("c"), null, Path.of("m"), false, true));
+    }
+
+    @Test
+    void usageErrorsExitWithTwo() {
+        for (String argument : List.of("--nope", "--metadata", "--old-config=", "--yes=false")) {
+            Ran ran = run(argument);
+            assertThat(ran.code()).as(argument).isEqualTo(StorageCommand.USAGE);
+            assertThat(ran.err().lines().findFirst().orElseThrow()).contains(argument.split("=", 2)[0]);
+        }
+    }
+
+    @Test
+    void malformedEntriesInTheOldConfigDoNotHideItsTopicDefaults() throws IOException {
+        Path old = Files.write(
+                dir.resolve("old.properties"),
+                List.of(
+                        "stray",
+                        "sasl.jaas.config=a.Module required",
+                        "ssl.key.password=${vault:a:b}",
+                        "ssl.keystore.key=-----BEGIN PRIVATE KEY-----",
+                        "log.roll.hours=2"));
+        Ran ran = run("--old-config=" + old);
+        assertThat(ran.code()).as(ran.err()).isZero();
+        assertThat(ran.out()).contains("segment.ms=7200000");
+    }
 }

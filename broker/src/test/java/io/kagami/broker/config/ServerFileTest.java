@@ -197,4 +197,12 @@ class ServerFileTest {
         start(config).close();
         assertThat(key).hasContent("key");
     }
+
+    @Test
+    void anUnresolvedReferenceIsReportedWithTheOtherErrors() {
+        assertThatThrownBy(() -> load("node.id=${env:KAGAMI_TEST_UNSET}", "num.partition=1", "num.partitions=x"))
+                .isInstanceOf(ConfigFault.class)
+                .hasMessageContainingAll(":1: node.id: cannot resolve", ":2: unknown key", ":3: num.partitions must be")
+                .hasMessageNotContaining("node.id must be");
+    }
 }

@@ -29,4 +29,9 @@ class NamesTest {
         assertThatThrownBy(() -> new OffsetsTopic(0, 100 << 20)).hasMessageContaining("offsets.topic.num.partitions");
         assertThatThrownBy(() -> new OffsetsTopic(1, 1)).hasMessageContaining("offsets.topic.segment.bytes");
     }
+
+    @Test
+    void aNameCannotCloseTheQuotesOfALogField() {
+        assertThat(Printable.logValue("say\"hi\"\\")).isEqualTo("say\\\"hi\\\"\\u005c");
+    }
 }

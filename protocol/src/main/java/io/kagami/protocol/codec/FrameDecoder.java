@@ -163,7 +163,7 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
         }
         String words = foreign(length);
         if (words != null) {
-            throw new MalformedFrame(words + " on a port that speaks the Kafka protocol in plain text");
+            throw new MalformedFrame("expected a Kafka frame but received " + words + " from the peer");
         }
         throw new MalformedFrame(
                 length <= 0

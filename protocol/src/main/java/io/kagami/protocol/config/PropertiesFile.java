@@ -1,5 +1,7 @@
 package io.kagami.protocol.config;
 
+import java.io.IOException;
+import java.io.StringReader;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -7,7 +9,9 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /** A server, mirror or client properties file, with its config providers resolved in this process. */
@@ -19,6 +23,7 @@ public final class PropertiesFile {
     private final Map<String, String> origins = new HashMap<>();
     private final Map<String, String> values = new LinkedHashMap<>();
     private final List<String> warnings;
+    private final List<String> errors;
 
     private PropertiesFile(
             String text, String name, Map<String, String> overrides, BiPredicate<String, String> literal) {
@@ -32,26 +37,34 @@ public final class PropertiesFile {
         written.putAll(overrides);
         overrides.keySet().forEach(key -> origins.put(key, "--override"));
 
-        List<String> errors = new ArrayList<>(syntax.errors());
+        errors = new ArrayList<>(syntax.errors());
         ConfigProviders providers = new ConfigProviders(written);
         written.forEach((key, value) -> {
             String subject = (name.isEmpty() ? "" : where(key) + ": ") + ConfigText.key(key) + ": ";
             if (literal.test(key, value)) {
                 values.put(key, value);
             } else if (!ConfigProviders.isDeclaration(key)) {
-                values.put(
-                        key,
-                        providers
-                                .resolve(value, error -> errors.add(subject + error))
-                                .strip());
+                int errorsBefore = errors.size();
+                String resolved = providers.resolve(value, error -> errors.add(subject + error));
+                if (errors.size() == errorsBefore) {
+                    values.put(key, resolved.strip());
+                }
                 if (SHELL_VARIABLE.matcher(value).find()) {
                     warnings.add(subject + "${NAME} is taken literally; write ${env:NAME} for an environment variable");
                 }
             }
         });
+        // After a syntax error, fragments of a secret may look like keys, so callers must not report them.
+        if (!syntax.errors().isEmpty()) {
+            requireValid();
+        }
+    }
+
+    private PropertiesFile requireValid() {
         if (!errors.isEmpty()) {
             throw new InvalidConfig(String.join("\n", errors));
         }
+        return this;
     }
 
     /** @throws InvalidConfig with every problem of the file */
@@ -65,12 +78,43 @@ public final class PropertiesFile {
      * @throws InvalidConfig with every problem of the file
      */
     public static PropertiesFile read(Path file, Map<String, String> overrides, BiPredicate<String, String> literal) {
+        return readResolvable(file, overrides, literal).requireValid();
+    }
+
+    /**
+     * Like {@link #read(Path, Map, BiPredicate)}, but omits keys with unresolved references from {@link #values}. The caller must report
+     * {@link #unresolved} together with its own errors.
+     */
+    public static PropertiesFile readResolvable(
+            Path file, Map<String, String> overrides, BiPredicate<String, String> literal) {
         return new PropertiesFile(TextFile.read(file), file.toString(), overrides, literal);
+    }
+
+    /**
+     * Reads selected keys of another program's file as leniently as {@link Properties} does. Other entries are neither checked nor resolved.
+     *
+     * @throws InvalidConfig if the file cannot be read or a selected value cannot be resolved
+     */
+    public static Map<String, String> readSelected(Path file, Predicate<String> selected) {
+        String text = TextFile.read(file);
+        Properties properties = new Properties();
+        try {
+            properties.load(new StringReader(text));
+        } catch (IOException | IllegalArgumentException e) {
+            throw new InvalidConfig(ConfigText.escape(file.toString()) + ": " + e.getMessage(), e);
+        }
+        Map<String, String> configs = new HashMap<>();
+        for (String key : properties.stringPropertyNames()) {
+            if (selected.test(key) || ConfigProviders.isDeclaration(key)) {
+                configs.put(key, properties.getProperty(key).strip());
+            }
+        }
+        return resolve(configs);
     }
 
     /** Reads text as if it were the file {@code name}. */
     public static PropertiesFile parse(String text, String name) {
-        return new PropertiesFile(text, name, Map.of(), (key, value) -> false);
+        return new PropertiesFile(text, name, Map.of(), (key, value) -> false).requireValid();
     }
 
     /**
@@ -79,7 +123,9 @@ public final class PropertiesFile {
      * @throws InvalidConfig with every unresolved reference
      */
     public static Map<String, String> resolve(Map<String, String> configs) {
-        return new PropertiesFile("", "", configs, (key, value) -> value == null).values();
+        return new PropertiesFile("", "", configs, (key, value) -> value == null)
+                .requireValid()
+                .values();
     }
 
     /** Stripped and resolved values in file order, without the {@code config.providers} keys. Unmodifiable. */
@@ -100,5 +146,10 @@ public final class PropertiesFile {
     /** Each begins with its {@code file:line}. */
     public List<String> warnings() {
         return List.copyOf(warnings);
+    }
+
+    /** One error per unresolved reference. Empty unless the file came from {@link #readResolvable}. */
+    public List<String> unresolved() {
+        return List.copyOf(errors);
     }
 }

@@ -43,6 +43,7 @@ class BadInputTest {
                 bad("one byte over the limit", "00100001", "a frame of 1048577 bytes, at most 1048576 are accepted"),
                 bad("two gigabytes", "7fffffff", "a frame of 2147483647 bytes"),
                 bad("TLS hello", "160301020001", "a TLS handshake"),
+                bad("TLS alert", "15030300020250", "expected a Kafka frame but received a TLS alert from the peer"),
                 bad("HTTP GET", hex("GET / HTTP/1.1\r\n"), "an HTTP message"),
                 bad("HTTP POST", hex("POST /x"), "an HTTP message"),
                 bad("HTTP/2 preface", hex("PRI * HTTP/2.0"), "an HTTP message"),
