@@ -448,9 +448,7 @@ public final class Broker implements AutoCloseable {
                     ofAddress.put(each, count);
                 }
             } catch (UnknownHostException e) {
-                LOG.warn(
-                        "max.connections.per.ip.overrides: host {} cannot be resolved; it has no limit of its own",
-                        host);
+                LOG.warn("max.connections.per.ip.overrides: host {} cannot be resolved; its override is ignored", host);
             }
         });
         return new ConnectionLimits.Limits(wanted.max(), wanted.perAddress(), Map.copyOf(ofAddress));
@@ -542,8 +540,8 @@ public final class Broker implements AutoCloseable {
             if (LogDirectories.holdsLogs(directory)) {
                 throw new IOException("there are logs in " + directory + ", but the metadata directory "
                         + config.metadataDir()
-                        + " is missing: mount or restore it, or set metadata.log.dir. Logs of another"
-                        + " broker are taken over with kagami storage adopt");
+                        + " is missing: mount or restore it, or set metadata.log.dir. To import another broker's logs,"
+                        + " use kagami storage adopt");
             }
         }
     }

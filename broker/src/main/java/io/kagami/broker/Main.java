@@ -73,14 +73,14 @@ public final class Main {
             return "it does not exist and cannot be created there";
         }
         if (e instanceof AccessDeniedException) {
-            return "this user has no permission";
+            return "permission denied";
         }
         return e.getReason() == null ? e.getClass().getSimpleName() : e.getReason();
     }
 
     /** After a bug nothing in memory can be trusted; the logs and the metadata are recovered at the next start. */
     private static void fatal(String what, Throwable failure) {
-        LOG.error("{}; the process ends", what, failure);
+        LOG.error("{}; terminating the broker", what, failure);
         Runtime.getRuntime().halt(FAILED);
     }
 }

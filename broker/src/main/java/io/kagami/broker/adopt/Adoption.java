@@ -84,8 +84,7 @@ public final class Adoption {
             return Optional.of(Journal.parse(
                     new String(disk.readAll(file, JOURNAL_BYTES_MAX), java.nio.charset.StandardCharsets.UTF_8)));
         } catch (IOException | IllegalArgumentException | IllegalStateException e) {
-            throw new AdoptionFailed(
-                    "the journal of an adoption, " + file + ", cannot be read: " + FileReason.of(e), e);
+            throw new AdoptionFailed("the adoption journal, " + file + ", cannot be read: " + FileReason.of(e), e);
         }
     }
 
@@ -98,8 +97,8 @@ public final class Adoption {
         pending(directory).ifPresent(journal -> {
             throw new AdoptionFailed("an adoption of " + String.join(" ", journal.sources()) + " into " + directory
                     + " was not finished. Finish it: kagami storage adopt " + String.join(" ", journal.sources())
-                    + " --config FILE --yes. Or give it up: delete " + directory.resolve(JOURNAL)
-                    + "; what has been taken over is then renamed to *-stray");
+                    + " --config FILE --yes. To abandon it, delete " + directory.resolve(JOURNAL)
+                    + "; partitions already imported are then renamed to *-stray");
         });
     }
 
@@ -115,7 +114,7 @@ public final class Adoption {
 
     /** Begins; from here on the adoption is either finished or found unfinished. */
     void begin(Journal journal) {
-        step("writing down what is to be done", () -> {
+        step("writing the adoption journal", () -> {
             disk.createDirectory(target);
             Checkpoint.writeText(disk, target.resolve(JOURNAL), journal.toText());
         });
@@ -123,14 +122,14 @@ public final class Adoption {
 
     /** Does what is not done yet. */
     void finish(Journal journal) {
-        step("noting how the logs were stopped", () -> settleCleanMark(journal));
+        step("recording the shutdown state", () -> settleCleanMark(journal));
         for (Journal.Log log : journal.logs()) {
             step((journal.way() == Way.COPY ? "copying " : "taking ") + log.name(), () -> take(journal, log));
         }
-        step("noting where the logs start", () -> mergeOffsets(journal));
+        step("recording the log start offsets", () -> mergeOffsets(journal));
         register(journal);
         if (journal.way() == Way.MOVE) {
-            step("disarming the old broker", () -> disarm(journal));
+            step("preventing the source broker from restarting", () -> disarm(journal));
         }
         step("done", () -> {
             disk.delete(target.resolve(JOURNAL));
@@ -148,8 +147,7 @@ public final class Adoption {
             work.run();
         } catch (IOException e) {
             throw new AdoptionFailed(
-                    "failed while " + what + ": " + e
-                            + ". Nothing is lost: remove the cause, and run the command again",
+                    "failed while " + what + ": " + e + ". No data was lost: fix the cause and run the command again",
                     e);
         }
     }
@@ -178,7 +176,7 @@ public final class Adoption {
             Uuid there =
                     DirectoryNames.readTopicId(disk, to).map(Adoption::fromJava).orElse(Uuid.ZERO_UUID);
             if (!there.equals(log.topicId())) {
-                throw new IOException(to + " is of another topic, with id " + there);
+                throw new IOException(to + " belongs to another topic, with id " + there);
             }
         } else if (journal.way() == Way.COPY) {
             new DirectoryCopy(disk).copy(from, to);
@@ -188,7 +186,7 @@ public final class Adoption {
             } catch (AtomicMoveNotSupportedException e) {
                 throw new IOException(
                         from + " is on another file system than " + target
-                                + ". To give up and copy instead: delete " + target.resolve(JOURNAL)
+                                + ". To copy instead: delete " + target.resolve(JOURNAL)
                                 + ", move back what was moved, and adopt without --move",
                         e);
             }

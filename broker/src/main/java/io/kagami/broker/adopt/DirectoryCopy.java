@@ -53,7 +53,7 @@ final class DirectoryCopy {
             while (at < size) {
                 block.clear().limit((int) Math.min(BLOCK_BYTES, size - at));
                 if (in.read(block, at) < 0) {
-                    throw new EOFException(from + " became shorter while it was copied");
+                    throw new EOFException(from + " was truncated while it was copied");
                 }
                 block.flip();
                 int read = block.remaining();

@@ -64,7 +64,7 @@ final class DirectoryLocks implements AutoCloseable {
                 }
                 each.channel().close();
             } catch (IOException e) {
-                throw new AdoptionFailed("cannot give up the lock of " + directory + ": " + e, e);
+                throw new AdoptionFailed("cannot release the lock on " + directory + ": " + e, e);
             }
         });
         held.clear();

@@ -87,7 +87,7 @@ final class KafkaMetadataReader {
         Long first = segments.floorKey(next);
         if (first == null && !segments.isEmpty()) {
             throw new AdoptionFailed("the metadata log in " + directory + " begins at offset " + segments.firstKey()
-                    + ", and the newest snapshot ends at " + next + ": what is between them is missing");
+                    + ", and the newest snapshot ends at " + next + ": the records between them are missing");
         }
         if (first == null && snapshots.isEmpty()) {
             throw new AdoptionFailed("the metadata log in " + directory + " has neither a snapshot nor a segment");
@@ -128,11 +128,10 @@ final class KafkaMetadataReader {
         long behind = batchBehind(segment, fault.position());
         if (behind >= 0) {
             throw new AdoptionFailed(damaged + ", and a whole batch follows at position " + behind
-                    + ". What the damaged part said of topics is unknown");
+                    + ". Topic metadata in the corrupt range cannot be recovered");
         }
         if (clean) {
-            throw new AdoptionFailed(
-                    damaged + ". Its broker was stopped cleanly, so that its end is not torn but was changed later");
+            throw new AdoptionFailed(damaged + ". The broker shut down cleanly, so the file was modified afterwards");
         }
         return where;
     }
@@ -200,7 +199,7 @@ final class KafkaMetadataReader {
             ByteBuffer prefix = ByteBuffer.allocate(PREFIX_BYTES);
             while (at < size) {
                 if (!readFully(in, prefix.clear(), at)) {
-                    return new Fault(at, (size - at) + " bytes are no batch");
+                    return new Fault(at, (size - at) + " bytes are too few for a batch");
                 }
                 long length = PREFIX_BYTES + (long) prefix.getInt(Long.BYTES);
                 if (length <= PREFIX_BYTES || length > BATCH_BYTES_MAX || at + length > size) {
@@ -235,7 +234,7 @@ final class KafkaMetadataReader {
         }
         if (expected >= 0 && batch.baseOffset() != expected) {
             throw new AdoptionFailed("the metadata log is damaged in " + file + " at position " + position
-                    + ": a batch has offset " + batch.baseOffset() + " where " + expected + " is due");
+                    + ": a batch has offset " + batch.baseOffset() + " where " + expected + " was expected");
         }
         try {
             if (batch.control()) {

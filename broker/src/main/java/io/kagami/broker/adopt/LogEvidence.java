@@ -75,27 +75,28 @@ final class LogEvidence {
         if (segments.isEmpty()) {
             long known = Math.max(recoveryPoint, start);
             if (known > 0) {
-                return "has no segment at all, although offsets up to " + known + " were once known";
+                return "has no segments, although offsets up to " + known + " were checkpointed";
             }
             if (!orphans.isEmpty() || (!snapshots.isEmpty() && snapshots.lastKey() > 0)) {
                 Path rest = orphans.isEmpty()
                         ? snapshots.lastEntry().getValue()
                         : orphans.firstEntry().getValue();
-                return "has no segment at all, although it has " + rest.getFileName();
+                return "has no segments, although it has " + rest.getFileName();
             }
             return null;
         }
         if (!orphans.isEmpty() && !replacing) {
-            return "has " + orphans.firstEntry().getValue().getFileName() + " and not the segment that belongs to it";
+            return "has " + orphans.firstEntry().getValue().getFileName() + " but not its segment";
         }
         if (clean && start > 0 && segments.firstKey() > start) {
-            return "begins at offset " + segments.firstKey() + ", although its log start was written down as " + start;
+            return "begins at offset " + segments.firstKey() + ", although its checkpointed log start offset is "
+                    + start;
         }
         // the last segment is never compacted, so that its end tells of all offsets
         if (segments.lastKey() < recoveryPoint && !replacing) {
             long end = end();
             return end < recoveryPoint
-                    ? "ends at offset " + end + ", although everything below " + recoveryPoint + " was once known"
+                    ? "ends at offset " + end + ", although everything below " + recoveryPoint + " was checkpointed"
                     : null;
         }
         return null;

@@ -79,9 +79,9 @@ final class LogFinder {
             return "it was being deleted";
         }
         if (file.endsWith("-stray")) {
-            return "its broker had set it aside";
+            return "the source broker marked it as stray";
         }
-        return file.endsWith("-future") ? "it was an unfinished copy to another disk" : null;
+        return file.endsWith("-future") ? "it was an incomplete move between log directories" : null;
     }
 
     private SourceLog log(Path path, LogName name, long recoveryPoint, long start) throws IOException {

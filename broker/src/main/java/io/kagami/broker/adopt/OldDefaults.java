@@ -77,7 +77,7 @@ final class OldDefaults {
             return Long.toString(number < 0 ? number : Math.multiplyExact(number, coarse.ms()));
         } catch (NumberFormatException | ArithmeticException e) {
             throw new AdoptionFailed(
-                    "the old configuration has " + coarse.key() + "=" + value + ", which is no time", e);
+                    "the old configuration has " + coarse.key() + "=" + value + ", which is not a valid duration", e);
         }
     }
 }

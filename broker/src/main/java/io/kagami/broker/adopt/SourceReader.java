@@ -49,7 +49,7 @@ final class SourceReader {
                 .toList();
         for (Path directory : absolute) {
             if (!Files.isDirectory(directory)) {
-                throw new AdoptionFailed(directory + " is no directory");
+                throw new AdoptionFailed(directory + " is not a directory");
             }
             locks.take(directory);
         }
@@ -58,7 +58,7 @@ final class SourceReader {
         try {
             return reader.read(locks);
         } catch (IOException e) {
-            throw new AdoptionFailed("cannot read the directories of the other broker: " + e, e);
+            throw new AdoptionFailed("cannot read the directories of the source broker: " + e, e);
         }
     }
 
@@ -83,8 +83,8 @@ final class SourceReader {
         throw new AdoptionFailed("there is no metadata log in "
                 + String.join(", ", places().stream().map(Path::toString).toList())
                 + ": neither " + KafkaMetadataReader.DIRECTORY + " of Apache Kafka (KRaft) nor " + KAGAMI_METADATA
-                + " of Kagami. Without it nobody knows the configs and partitions of the topics. If the broker had its"
-                + " metadata.log.dir elsewhere, name that with --metadata");
+                + " of Kagami. It is required for topic configs and partitions. If the broker used a separate"
+                + " metadata.log.dir, pass it with --metadata");
     }
 
     private List<Path> places() {
@@ -100,7 +100,7 @@ final class SourceReader {
             String named = identity.getProperty("cluster.id");
             if (cluster != null && !cluster.equals(named)) {
                 throw new AdoptionFailed(directory + " belongs to the cluster " + named + ", " + directories.get(0)
-                        + " to " + cluster + ": adopt one after the other");
+                        + " to " + cluster + ": adopt them separately");
             }
             cluster = named;
             int owner = Integer.parseInt(identity.getProperty("node.id"));
@@ -112,15 +112,15 @@ final class SourceReader {
         try {
             catalog = read.metadata().catalog(cluster, node);
         } catch (IllegalArgumentException e) {
-            throw new AdoptionFailed("the metadata log " + metadataLog + " contradicts itself: " + e.getMessage(), e);
+            throw new AdoptionFailed("the metadata log " + metadataLog + " is inconsistent: " + e.getMessage(), e);
         }
         List<String> strays =
                 logs.stream().filter(catalog::stray).map(SourceLog::path).toList();
         if (read.torn() != null && !strays.isEmpty()) {
-            throw new AdoptionFailed("the metadata log ends torn, in " + read.torn() + ", and "
-                    + strays.size() + " directories are of topics that it does not know, such as " + strays.get(0)
-                    + ": what would tell of them may be lost. Start that broker once and stop it, so that it settles this;"
-                    + " or move those directories away to go on without them");
+            throw new AdoptionFailed("the metadata log ends with an incomplete write in " + read.torn() + ", and "
+                    + strays.size() + " directories belong to unknown topics, such as " + strays.get(0)
+                    + ": their metadata may be lost. Start and stop the source broker to recover, or move those"
+                    + " directories away to skip them");
         }
         return new Source("Apache Kafka", directories, clean(), catalog, logs);
     }
@@ -128,12 +128,11 @@ final class SourceReader {
     private static Properties identity(Path directory) throws IOException {
         Path file = directory.resolve(IDENTITY);
         if (!Files.exists(file) && Files.exists(directory.resolve(IDENTITY_OF_ADOPTED))) {
-            throw new AdoptionFailed(
-                    directory + " was adopted before. If it is to be a directory of Kafka again, rename "
-                            + IDENTITY_OF_ADOPTED + " in it back to " + IDENTITY);
+            throw new AdoptionFailed(directory + " was adopted before. To use it with Kafka again, rename "
+                    + IDENTITY_OF_ADOPTED + " in it back to " + IDENTITY);
         }
         if (!Files.exists(file)) {
-            throw new AdoptionFailed(directory + " has no " + IDENTITY + ": it is no log directory of a Kafka broker");
+            throw new AdoptionFailed(directory + " has no " + IDENTITY + ": it is not a Kafka log directory");
         }
         Properties identity = new Properties();
         try (Reader in = Files.newBufferedReader(file)) {
@@ -142,8 +141,9 @@ final class SourceReader {
         if (!"1".equals(identity.getProperty("version"))
                 || !identity.getProperty("node.id", "").matches("\\d{1,9}")
                 || identity.getProperty("cluster.id") == null) {
-            throw new AdoptionFailed(file + " is not that of a KRaft broker (version=1, node.id, cluster.id):"
-                    + " a Kafka with ZooKeeper has to be migrated to KRaft first");
+            throw new AdoptionFailed(
+                    file + " is not that of a KRaft broker (version=1, node.id, cluster.id): migrate a ZooKeeper-based"
+                            + " cluster to KRaft first");
         }
         return identity;
     }

@@ -87,7 +87,7 @@ public final class StorageCommand {
         Source source = SourceReader.read(options.directories(), options.metadata(), locks);
         boolean inPlace = source.directories().contains(target);
         if (inPlace && source.kind().equals("Kagami")) {
-            throw new AdoptionFailed(target + " is the data directory of this very Kagami");
+            throw new AdoptionFailed(target + " is already this broker's log directory");
         }
         Way way = options.move() || inPlace ? Way.MOVE : Way.COPY;
         AdoptionPlan plan = AdoptionPlan.make(source.catalog(), source.logs(), inherited(source), new Destination());
@@ -98,7 +98,7 @@ public final class StorageCommand {
         }
         checkDisk(plan, way);
         if (!options.yes()) {
-            out.println("Nothing has been changed. To do it, run the command again with --yes.");
+            out.println("Nothing has been changed. To apply this plan, run the command again with --yes.");
             return OK;
         }
         Journal journal = new Journal(
@@ -112,24 +112,25 @@ public final class StorageCommand {
         locks.take(target);
         adoption.begin(journal);
         adoption.finish(journal);
-        out.println("Adopted. Start the server on it: kagami server --config " + options.config());
+        out.println("Adopted. Start the broker with: kagami server --config " + options.config());
         return OK;
     }
 
     private Map<String, String> inherited(Source source) {
         Map<String, String> old = new HashMap<>();
         if (options.oldConfig() == null) {
-            notes.add("Defaults of topics that are set in that broker's own configuration file (log.retention.*,"
-                    + " log.cleanup.policy, log.segment.bytes, ...) are not in its directories. Where they differ from those of "
+            notes.add("Topic defaults in the source broker's server.properties (log.retention.*, log.cleanup.policy,"
+                    + " ...) are not stored in its log directories. If they differ from those in "
                     + options.config()
-                    + ", name that file with --old-config; retention might delete too much else.");
+                    + ", pass that file with --old-config. Otherwise retention may delete data that the source kept.");
         } else {
             old.putAll(OldDefaults.read(options.oldConfig()));
         }
         old.putAll(source.catalog().brokerConfigs());
         Map<String, String> inherited = OldDefaults.differing(old, config.topicDefaults());
         if (!inherited.isEmpty()) {
-            notes.add("Topics that do not set it themselves keep, as configs of their own, " + inherited + ".");
+            notes.add(
+                    "These source broker defaults become overrides on topics that do not set them: " + inherited + ".");
         }
         return inherited;
     }
@@ -140,17 +141,16 @@ public final class StorageCommand {
                 .toList();
         if (!journal.sources().equals(named)) {
             throw new AdoptionFailed("an adoption of " + String.join(" ", journal.sources()) + " into " + target
-                    + " was begun and is not finished: name the same directories to go on with it");
+                    + " is incomplete: specify the same directories to resume it");
         }
-        out.println(
-                "An adoption was begun here and not finished: " + journal.logs().size() + " partitions.");
+        out.println("Found an incomplete adoption: " + journal.logs().size() + " partitions.");
         if (!options.yes()) {
-            out.println("Nothing has been changed. To go on with it, run the command again with --yes.");
+            out.println("Nothing has been changed. To resume it, run the command again with --yes.");
             return OK;
         }
         options.directories().forEach(locks::take);
         adoption(out::println).finish(journal);
-        out.println("Adopted. Start the server on it: kagami server --config " + options.config());
+        out.println("Adopted. Start the broker with: kagami server --config " + options.config());
         return OK;
     }
 
@@ -177,7 +177,7 @@ public final class StorageCommand {
             long free = Files.getFileStore(existing).getUsableSpace();
             if (needed > free) {
                 throw new AdoptionFailed("the copy needs " + needed + " bytes, and " + existing + " has " + free
-                        + " left. Make room, or take the files themselves with --move");
+                        + " free. Free disk space, or use --move");
             }
             return;
         }
@@ -203,9 +203,7 @@ public final class StorageCommand {
     private void print(Source source, AdoptionPlan plan, Way way) {
         boolean inPlace = source.directories().contains(target);
         out.println(source.kind() + ", cluster " + source.catalog().clusterId() + ", "
-                + (source.clean()
-                        ? "stopped cleanly"
-                        : "not stopped cleanly: the ends of the logs are checked at the start, as that broker would"));
+                + (source.clean() ? "stopped cleanly" : "not stopped cleanly: log recovery will run at startup"));
         String how = way == Way.COPY ? "are copied to " : inPlace ? "stay in " : "are moved to ";
         out.println("Adopted files " + how + target + ".");
         List<String[]> lines = new ArrayList<>();
@@ -232,13 +230,13 @@ public final class StorageCommand {
         String here = new Destination().state().clusterId();
         String ours = here != null ? here : config.clusterId();
         if (!theirs.equals(ours)) {
-            notes.add("This Kagami " + (ours == null ? "gets a cluster id of its own" : "is the cluster " + ours)
+            notes.add("This broker " + (ours == null ? "will generate a new cluster id" : "has the cluster id " + ours)
                     + ", not "
                     + theirs
-                    + ". A mirror between it and a cluster that mirrored from the old one finds no common position"
-                    + " then, and copies everything anew."
+                    + ". A mirror between it and a cluster that mirrored the old one will find no common offset and"
+                    + " replicate everything again."
                     + (here == null
-                            ? " To take the old cluster's place, set cluster.id=" + theirs + " in " + options.config()
+                            ? " To replace the old cluster, set cluster.id=" + theirs + " in " + options.config()
                                     + " before you adopt."
                             : ""));
         }

@@ -111,7 +111,7 @@ public final class RaftCluster implements Cluster {
     public static RaftCluster start(
             Path directory, int nodeId, String clusterIdOrNull, InstantSource clock, Consumer<Throwable> fatal) {
         if (clusterIdOrNull != null && !CLUSTER_ID.matcher(clusterIdOrNull).matches()) {
-            throw new StoreFault("cluster.id '" + clusterIdOrNull + "' is none: it must match " + CLUSTER_ID + ".");
+            throw new StoreFault("Invalid cluster.id '" + clusterIdOrNull + "': it must match " + CLUSTER_ID + ".");
         }
         FileRaftStore store = FileRaftStore.open(directory);
         String inFile;
@@ -138,13 +138,13 @@ public final class RaftCluster implements Cluster {
         String inLog = machine.state().clusterId();
         if (inLog == null) {
             if (inFile != null) {
-                throw new StoreFault(directory + " has a meta.properties of cluster " + inFile
-                        + " but its metadata log is empty. Restore the log from a backup, or empty the"
-                        + " directory to begin anew.");
+                throw new StoreFault(
+                        directory + " has a meta.properties of cluster " + inFile
+                                + " but its metadata log is empty. Restore the log from a backup, or empty the directory to create a new cluster.");
             }
             String chosen = configured != null ? configured : Uuid.randomUuid().toString();
             propose(new ClusterIdSet(chosen)).toCompletableFuture().join();
-            LOG.atInfo().addKeyValue("clusterId", chosen).log("a new cluster begins");
+            LOG.atInfo().addKeyValue("clusterId", chosen).log("Initialized a new cluster");
         } else {
             requireSameCluster(directory, inLog, configured, "the metadata log");
             requireSameCluster(directory, inLog, inFile, "the metadata log");
@@ -194,7 +194,7 @@ public final class RaftCluster implements Cluster {
             try {
                 registered.join();
             } catch (CompletionException e) {
-                throw new IllegalStateException("cannot listen to the metadata", Causes.of(e));
+                throw new IllegalStateException("cannot register a metadata listener", Causes.of(e));
             }
         }
     }

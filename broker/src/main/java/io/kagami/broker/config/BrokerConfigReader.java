@@ -156,12 +156,12 @@ public final class BrokerConfigReader {
         for (String each : ValueRule.split(text(key))) {
             Path path = Path.of(each);
             if (!seen.add(path.toAbsolutePath().normalize())) {
-                throw fault(key, "names " + each + " twice");
+                throw fault(key, "lists " + each + " twice");
             }
             all.add(path);
         }
         if (all.isEmpty()) {
-            throw new ConfigFault(name + ": log.dirs is needed: the directory for the data, or several");
+            throw new ConfigFault(name + ": log.dirs is required; set it to one or more log directories");
         }
         return List.copyOf(all);
     }
@@ -171,7 +171,7 @@ public final class BrokerConfigReader {
         int request = integer(BrokerKey.REQUEST_BYTES);
         if (request < integer(BrokerKey.MESSAGE_BYTES)) {
             warnings.add("socket.request.max.bytes=" + request + " is below message.max.bytes="
-                    + text(BrokerKey.MESSAGE_BYTES) + ": the largest batches never arrive");
+                    + text(BrokerKey.MESSAGE_BYTES) + ": requests with the largest batches will be rejected");
         }
         return Math.min(FRAME_BYTES_MAX, request);
     }
@@ -190,7 +190,7 @@ public final class BrokerConfigReader {
         if (perAddress == 0 && ofHost.isEmpty()) {
             throw fault(
                     BrokerKey.MAX_CONNECTIONS_PER_IP,
-                    "0 lets nobody in, unless max.connections.per.ip.overrides names somebody");
+                    "0 rejects all connections; raise it or set max.connections.per.ip.overrides");
         }
         return new Connections(
                 integer(BrokerKey.MAX_CONNECTIONS),
@@ -210,7 +210,7 @@ public final class BrokerConfigReader {
     private int bufferBytes(BrokerKey key) {
         int bytes = integer(key);
         if (bytes == 0) {
-            throw fault(key, "0 is no size; -1 leaves it to the system");
+            throw fault(key, "must be positive, or -1 for the OS default");
         }
         return bytes;
     }
@@ -219,7 +219,7 @@ public final class BrokerConfigReader {
         int min = integer(BrokerKey.GROUP_MIN_SESSION);
         int max = integer(BrokerKey.GROUP_MAX_SESSION);
         if (min > max) {
-            throw fault(BrokerKey.GROUP_MIN_SESSION, "must not be above group.max.session.timeout.ms=" + max);
+            throw fault(BrokerKey.GROUP_MIN_SESSION, "must not exceed group.max.session.timeout.ms=" + max);
         }
         return new Groups(
                 integer(BrokerKey.OFFSETS_PARTITIONS),
@@ -271,7 +271,7 @@ public final class BrokerConfigReader {
                     .findFirst()
                     .orElseThrow(() -> fault(
                             key,
-                            "knows only " + Arrays.stream(known).map(nameOf).collect(Collectors.joining(", ")))));
+                            "must be one of " + Arrays.stream(known).map(nameOf).collect(Collectors.joining(", ")))));
         }
         return List.copyOf(named);
     }
@@ -306,15 +306,18 @@ public final class BrokerConfigReader {
                 return value < 0 ? -1 : Math.multiplyExact(value, unitMs);
             }
         } catch (NumberFormatException | ArithmeticException e) {
-            throw fault(key, "must be an integer from -1 on that fits in a time, not \"" + text(key) + "\"");
+            throw fault(
+                    key,
+                    "must be an integer of at least -1 that fits in 64 bits as milliseconds, not \"" + text(key)
+                            + "\"");
         }
-        throw fault(key, "must be -1 for no limit, or 1 and more, not " + text(key));
+        throw fault(key, "must be -1 for no limit, or at least 1, not " + text(key));
     }
 
     private Cleaning cleaning() {
         long minLag = longNumber(BrokerKey.CLEANER_MIN_LAG);
         if (minLag > longNumber(BrokerKey.CLEANER_MAX_LAG)) {
-            throw fault(BrokerKey.CLEANER_MIN_LAG, "must not be above log.cleaner.max.compaction.lag.ms");
+            throw fault(BrokerKey.CLEANER_MIN_LAG, "must not exceed log.cleaner.max.compaction.lag.ms");
         }
         int threads = integer(BrokerKey.CLEANER_THREADS);
         return new Cleaning(
@@ -332,7 +335,7 @@ public final class BrokerConfigReader {
         long initial = longNumber(BrokerKey.MIRROR_RETRY_INITIAL);
         long max = longNumber(BrokerKey.MIRROR_RETRY_MAX);
         if (initial > max) {
-            throw fault(BrokerKey.MIRROR_RETRY_INITIAL, "must not be above mirror.failed.retry.max.backoff.ms=" + max);
+            throw fault(BrokerKey.MIRROR_RETRY_INITIAL, "must not exceed mirror.failed.retry.max.backoff.ms=" + max);
         }
         return new Mirroring(
                 longNumber(BrokerKey.MIRROR_REFRESH),

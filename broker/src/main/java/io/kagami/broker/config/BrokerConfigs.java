@@ -88,13 +88,13 @@ public final class BrokerConfigs {
             context.brokerConfigs().keySet().forEach(key -> all.put(key, described(key, values.all(key))));
             values.together().keySet().forEach(key -> all.put(key, described(key, values.all(key))));
             String id = Integer.toString(cluster.nodeId());
-            fact(all, "node.id", ConfigType.INT, id, "id of this broker");
-            fact(all, "broker.id", ConfigType.INT, id, "id of this broker");
-            fact(all, "process.roles", ConfigType.LIST, "broker,controller", "what this process does in its cluster");
-            String copies = "copies of the broker's own topics";
+            fact(all, "node.id", ConfigType.INT, id, "ID of this broker.");
+            fact(all, "broker.id", ConfigType.INT, id, "ID of this broker.");
+            fact(all, "process.roles", ConfigType.LIST, "broker,controller", "KRaft roles of this node.");
+            String copies = "Always 1: internal topics have one replica.";
             fact(all, "offsets.topic.replication.factor", ConfigType.SHORT, "1", copies);
             fact(all, "transaction.state.log.replication.factor", ConfigType.SHORT, "1", copies);
-            fact(all, "transaction.state.log.min.isr", ConfigType.INT, "1", copies + " that a write waits for");
+            fact(all, "transaction.state.log.min.isr", ConfigType.INT, "1", copies);
         }
         DescribeConfigsResult result = new DescribeConfigsResult();
         all.forEach((key, config) -> {

@@ -31,9 +31,24 @@ public final class ClientMetricsConfigs {
     private static final int INTERVAL_MAX_MS = 3_600_000;
 
     private static final ConfigDef KEYS = new ConfigDef()
-            .define(INTERVAL, ConfigDef.Type.INT, 300_000, ConfigDef.Importance.MEDIUM, "Time between two reports.")
-            .define(MATCH, ConfigDef.Type.LIST, "", ConfigDef.Importance.MEDIUM, "Clients that are meant; empty = all.")
-            .define(METRICS, ConfigDef.Type.LIST, "", ConfigDef.Importance.MEDIUM, "Beginnings of names of metrics.");
+            .define(
+                    INTERVAL,
+                    ConfigDef.Type.INT,
+                    300_000,
+                    ConfigDef.Importance.MEDIUM,
+                    "Interval at which clients push metrics.")
+            .define(
+                    MATCH,
+                    ConfigDef.Type.LIST,
+                    "",
+                    ConfigDef.Importance.MEDIUM,
+                    "Patterns that select clients. An empty list selects all.")
+            .define(
+                    METRICS,
+                    ConfigDef.Type.LIST,
+                    "",
+                    ConfigDef.Importance.MEDIUM,
+                    "Prefixes of the subscribed metric names.");
 
     /** What a client can be known by. */
     private static final Set<String> TRAITS = Set.of(

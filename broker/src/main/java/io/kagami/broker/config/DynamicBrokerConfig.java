@@ -59,7 +59,7 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
         try {
             now = BrokerConfigReader.withDynamic(file, wanted);
         } catch (ConfigFault e) {
-            LOG.error("settings that were changed while the broker ran are not used: {}", e.getMessage());
+            LOG.error("Ignoring invalid dynamic broker configs: {}", e.getMessage());
             return;
         }
         Set<String> idle = new TreeSet<>(wanted.keySet());
@@ -67,8 +67,8 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
         idle.removeAll(THROTTLES);
         LOG.atInfo()
                 .addKeyValue("changed", new TreeMap<>(wanted).keySet())
-                .addKeyValue("withoutMeaningHere", idle)
-                .log("Settings of this broker are changed");
+                .addKeyValue("withoutEffect", idle)
+                .log("Applied dynamic broker configs");
         followers.forEach(each -> each.accept(now));
     }
 
@@ -114,14 +114,14 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
                 ? Optional.empty()
                 : Optional.of(
                         BrokerKey.NETWORK_THREADS.key() + " can be at most " + most
-                                + " while the broker runs; for more, remove it here, write it into the broker's file and restart");
+                                + " without a restart; for more, delete the dynamic config, set it in the server file and restart");
     }
 
     /** Kafka lets threads at most double or halve at a time. */
     private static Optional<String> tooFast(BrokerKey key, int threads, int wanted) {
         return wanted >= threads / 2 && wanted <= threads * 2
                 ? Optional.empty()
-                : Optional.of(key.key() + " can at most double or halve at a time: it is " + threads
-                        + " now, not to be " + wanted + " next");
+                : Optional.of(key.key() + " can at most double or halve per update: the current value is " + threads
+                        + ", the requested value is " + wanted);
     }
 }

@@ -53,15 +53,15 @@ public final class GroupConfigs {
             new Setting(
                     ConsumerLimits.SESSION,
                     ConsumerLimits.DEFAULT.session(),
-                    "A member that is not heard of for this long is dropped."),
+                    "Time without a heartbeat after which a member is removed from the group."),
             new Setting(
                     ConsumerLimits.HEARTBEAT,
                     ConsumerLimits.DEFAULT.heartbeat(),
-                    "How often the members are told to say something."),
+                    "Interval between the heartbeats of a member."),
             new Setting(
                     ConsumerLimits.ASSIGNMENT_INTERVAL,
                     ConsumerLimits.DEFAULT.assignmentInterval(),
-                    "Least time between two assignments."));
+                    "Minimum time between two assignment computations."));
 
     private final Cluster cluster;
     private final ConfigContext context;

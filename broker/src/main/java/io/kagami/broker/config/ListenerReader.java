@@ -56,11 +56,10 @@ final class ListenerReader {
                 throw fault.apply(
                         BrokerKey.LISTENERS,
                         "listener " + each.name() + " has the security protocol " + protocol
-                                + "; only PLAINTEXT is supported yet (listener.security.protocol.map names the"
-                                + " protocol of listeners of other names)");
+                                + "; only PLAINTEXT is supported (map custom listener names with listener.security.protocol.map)");
             }
             if (each.address().port() != 0 && !addresses.add(each.address().toString())) {
-                throw fault.apply(BrokerKey.LISTENERS, "two listeners on " + each.address());
+                throw fault.apply(BrokerKey.LISTENERS, "two listeners use the address " + each.address());
             }
             checkReach(each);
         }
@@ -91,8 +90,8 @@ final class ListenerReader {
             throw fault.apply(
                     BrokerKey.LISTENERS,
                     "listener " + listener
-                            + " is plaintext and other machines can reach it: anyone there may read and write"
-                            + " all topics. Set allow.plaintext=true if that is meant");
+                            + " is plaintext and reachable from other machines, so any client can read and write all topics."
+                            + " Set allow.plaintext=true to accept that");
         }
         warnings.accept(
                 "listener " + listener + " is plaintext: anyone who can reach it may read and write all topics");
@@ -132,7 +131,7 @@ final class ListenerReader {
         listeners.forEach(each -> names.put(each.name(), each.name()));
         for (Listener each : parseListeners(BrokerKey.ADVERTISED_LISTENERS, false)) {
             if (!names.containsKey(each.name())) {
-                throw fault.apply(BrokerKey.ADVERTISED_LISTENERS, "there is no listener " + each.name());
+                throw fault.apply(BrokerKey.ADVERTISED_LISTENERS, "listeners does not define " + each.name());
             }
             if (each.address().host().equals("0.0.0.0") || each.address().host().equals("::")) {
                 throw fault.apply(BrokerKey.ADVERTISED_LISTENERS, "clients cannot connect to " + each.address());
@@ -145,7 +144,7 @@ final class ListenerReader {
                 throw fault.apply(
                         BrokerKey.LISTENERS,
                         "listener " + each
-                                + " listens on all addresses; advertised.listeners must say which one clients use");
+                                + " binds all interfaces; set advertised.listeners to the address that clients use");
             }
         }
         return result;
@@ -163,7 +162,7 @@ final class ListenerReader {
                 throw fault.apply(key, "\"" + each + "\" has no host");
             }
             if (!names.add(match.group(1))) {
-                throw fault.apply(key, "listener " + match.group(1) + " is named twice");
+                throw fault.apply(key, "listener " + match.group(1) + " is defined twice");
             }
             all.add(new Listener(match.group(1), hostPort(match.group(2), match.group(3))));
         }

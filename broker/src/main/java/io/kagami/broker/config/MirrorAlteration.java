@@ -104,8 +104,8 @@ public final class MirrorAlteration {
         }
         return new Refusal(
                 Errors.INVALID_CONFIG.code(),
-                "mirror configuration: " + key + " is " + now + " for good, because mirror '" + mirror.name()
-                        + "' has met that cluster, and can't become " + changes.get(key)
+                "mirror configuration: " + key + " is " + now + " permanently, because mirror '" + mirror.name()
+                        + "' is pinned to that cluster, and cannot be changed to " + changes.get(key)
                         + ": create another mirror for another source");
     }
 
@@ -123,6 +123,6 @@ public final class MirrorAlteration {
         String named = String.join(", ", topics.subList(0, Math.min(NAMED_MAX, topics.size())));
         String more = topics.size() > NAMED_MAX ? " and " + (topics.size() - NAMED_MAX) + " more" : "";
         return Optional.of("topics.exclude matches running topics, which are paused: " + named + more
-                + "; they stay read-only, only a stop makes them writable");
+                + "; they stay read-only until failover (--stop)");
     }
 }

@@ -132,13 +132,13 @@ public final class BrokerMirrors implements AutoCloseable {
             release();
         } catch (TimeoutException e) {
             LOG.atError()
-                    .log("What mirrors stored cannot be read yet: no mirror runs, and topics that were stopped"
-                            + " are not writable, until it is");
+                    .log(
+                            "Mirror state is not loaded yet; until it is, no mirror runs and stopped topics are read-only");
         } catch (ExecutionException e) {
-            throw new IllegalStateException("what mirrors stored cannot be read", e.getCause());
+            throw new IllegalStateException("cannot load the mirror state", e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while what mirrors stored was read", e);
+            throw new IllegalStateException("interrupted while loading the mirror state", e);
         }
     }
 

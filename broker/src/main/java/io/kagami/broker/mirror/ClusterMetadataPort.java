@@ -109,8 +109,8 @@ final class ClusterMetadataPort implements LocalCluster {
         for (int p = 0; p < leaderEpoch.size(); p++) {
             Integer epoch = leaderEpoch.get(p);
             if (epoch == null) {
-                return CompletableFuture.failedFuture(
-                        new Refused(Errors.INVALID_PARTITIONS.code(), "the source does not describe partition " + p));
+                return CompletableFuture.failedFuture(new Refused(
+                        Errors.INVALID_PARTITIONS.code(), "the source returned no metadata for partition " + p));
             }
             epochs.add(epoch);
         }
@@ -123,7 +123,7 @@ final class ClusterMetadataPort implements LocalCluster {
         return CompletableFuture.failedFuture(new Refused(
                 Errors.INVALID_TOPIC_EXCEPTION.code(),
                 "Topic '" + topic
-                        + "' is the broker's own and is not mirrored; groups.include copies committed offsets."));
+                        + "' is internal and is not mirrored; use groups.include to sync committed offsets."));
     }
 
     @Override
@@ -143,7 +143,7 @@ final class ClusterMetadataPort implements LocalCluster {
             return CompletableFuture.failedFuture(new Refused(
                     error.code(),
                     "Topic '" + topic + "' belongs to the mirror '" + here.mirror()
-                            + "', whose stop has not ended yet. Start it when all its partitions are writable."));
+                            + "', which is still stopping it. Retry when all its partitions are STOPPED."));
         }
         return cluster.adoptTopic(here.id(), mirror, sourceTopicId, permits).thenApply(image -> require(image, topic));
     }
@@ -187,7 +187,8 @@ final class ClusterMetadataPort implements LocalCluster {
     private static LocalTopic require(ClusterImage image, String name) {
         TopicImage topic = image.topics().get(name);
         if (topic == null) {
-            throw new Refused(Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "Topic '" + name + "' was deleted meanwhile.");
+            throw new Refused(
+                    Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "Topic '" + name + "' was deleted during the operation.");
         }
         return local(topic);
     }

@@ -92,7 +92,7 @@ final class EpochRaises {
         } else if (!known(image, at, 0)) {
             future.completeExceptionally(new Refused(
                     Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
-                    "Partition " + at.partition() + " of the topic " + at.topicId() + " is gone."));
+                    "Partition " + at.partition() + " of the topic " + at.topicId() + " no longer exists."));
         } else {
             future.complete(null);
         }

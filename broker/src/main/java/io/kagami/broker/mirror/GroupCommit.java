@@ -107,7 +107,7 @@ final class GroupCommit<B extends GroupCommit.Batch> implements AutoCloseable {
         if (waitingCount.incrementAndGet() > WAITING_MAX) {
             waitingCount.decrementAndGet();
             outcome.completeExceptionally(
-                    new IllegalStateException("more than " + WAITING_MAX + " writes wait for " + log.name()));
+                    new IllegalStateException("more than " + WAITING_MAX + " writes are queued for " + log.name()));
             return outcome;
         }
         try {
@@ -117,7 +117,7 @@ final class GroupCommit<B extends GroupCommit.Batch> implements AutoCloseable {
             });
         } catch (RejectedExecutionException e) {
             waitingCount.decrementAndGet();
-            outcome.completeExceptionally(new IllegalStateException(log.name() + " takes no more writes", e));
+            outcome.completeExceptionally(new IllegalStateException(log.name() + " no longer accepts writes", e));
         }
         return outcome;
     }
@@ -183,7 +183,7 @@ final class GroupCommit<B extends GroupCommit.Batch> implements AutoCloseable {
         LOG.atError()
                 .addKeyValue("log", log.name())
                 .setCause(why)
-                .log("What mirrors stored cannot be read; they wait until it can, and it is tried again");
+                .log("Failed to load mirror state; mirrors wait while the load is retried");
         failAll("cannot be read: " + why.getMessage());
         retryLater();
     }
@@ -215,7 +215,7 @@ final class GroupCommit<B extends GroupCommit.Batch> implements AutoCloseable {
             return;
         }
         if (phase == Phase.UNCERTAIN) {
-            failAll("could not be forced to disk and takes no writes until its log has been opened anew");
+            failAll("could not be flushed to disk and rejects writes until its log is reopened");
             retryLater();
             return;
         }
@@ -267,7 +267,7 @@ final class GroupCommit<B extends GroupCommit.Batch> implements AutoCloseable {
         } catch (RejectedExecutionException e) {
             together.forEach(each -> each.outcome()
                     .completeExceptionally(new IllegalStateException(
-                            log.name() + " was closed while it was written: the outcome is not known", e)));
+                            log.name() + " was closed during a write; the outcome is unknown", e)));
         }
     }
 
@@ -276,9 +276,9 @@ final class GroupCommit<B extends GroupCommit.Batch> implements AutoCloseable {
                 .addKeyValue("log", log.name())
                 .addKeyValue("writes", together.size())
                 .addKeyValue("reason", cause.toString())
-                .log(uncertain ? "Records could not be forced to disk" : "Records could not be appended");
+                .log(uncertain ? "Records could not be flushed to disk" : "Records could not be appended");
         IllegalStateException failure = new IllegalStateException(
-                log.name() + " could not be " + (uncertain ? "forced to disk" : "written") + ": " + cause.getMessage(),
+                log.name() + " could not be " + (uncertain ? "flushed to disk" : "written") + ": " + cause.getMessage(),
                 cause);
         if (uncertain && phase == Phase.READY) {
             phase = Phase.UNCERTAIN;

@@ -44,7 +44,10 @@ final class LedgerHandler implements Handler {
     private ReadMirrorLedgerResponse answer(ReadMirrorLedgerRequest asked) {
         if (asked.fromOffset() < 0) {
             return new ReadMirrorLedgerResponse(
-                    Errors.INVALID_REQUEST.code(), "An offset is not negative: " + asked.fromOffset(), List.of(), -1);
+                    Errors.INVALID_REQUEST.code(),
+                    "The offset must not be negative: " + asked.fromOffset(),
+                    List.of(),
+                    -1);
         }
         Set<String> topics = new HashSet<>(asked.topics());
         try {

@@ -93,7 +93,7 @@ final class LedgerStore implements LossLedger, AutoCloseable {
         }
         Partition partition = partitions
                 .get(image.id(), 0)
-                .orElseThrow(() -> new IllegalStateException(image.name() + "-0 is not here"));
+                .orElseThrow(() -> new IllegalStateException(image.name() + "-0 is not on this broker"));
         GroupCommit<Adds> commits = new GroupCommit<>(new PartitionRecords(partition, clock), new Index(), later);
         Open fresh = new Open(partition, commits);
         open = fresh;
@@ -291,7 +291,7 @@ final class LedgerStore implements LossLedger, AutoCloseable {
         });
         if (text[0] == null) {
             throw new IllegalStateException(
-                    "the record at offset " + found.offset() + " of " + partition.topic() + " is gone");
+                    "the record at offset " + found.offset() + " of " + partition.topic() + " no longer exists");
         }
         return text[0];
     }

@@ -198,7 +198,7 @@ final class LocalBroker implements LocalPartitions {
                     ? Optional.empty()
                     : Optional.of(new Times(BatchHeader.maxTimestamp(first, 0), BatchHeader.maxTimestamp(last, 0)));
         } catch (IOException e) {
-            throw new StorageFault("cannot read the times of the local records: " + e.getMessage(), e);
+            throw new StorageFault("cannot read the timestamps of the local records: " + e.getMessage(), e);
         }
     }
 

@@ -61,14 +61,15 @@ final class SalvageLoop implements AutoCloseable {
     }
 
     private String state() {
-        return closed ? "the broker stops" : WAITING_MAX + " other partitions wait for that";
+        return closed ? "the broker is shutting down" : WAITING_MAX + " other partitions are already queued";
     }
 
     private <T> void runOne(Partition partition, Supplier<T> work, CompletableFuture<T> result) {
         T file;
         try {
             if (closed) {
-                throw new StorageFault("batches of " + partition + " are not salvaged: the broker stops", null);
+                throw new StorageFault(
+                        "batches of " + partition + " are not salvaged: the broker is shutting down", null);
             }
             file = work.get();
         } catch (RuntimeException | Error e) {

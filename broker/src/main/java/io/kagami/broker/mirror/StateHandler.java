@@ -77,13 +77,11 @@ final class StateHandler {
     /** Null, or why nothing can be said of the mirror now. */
     private Refused refusal(String mirror) {
         if (!states.isLoaded()) {
-            return new Refused(
-                    Errors.COORDINATOR_LOAD_IN_PROGRESS.code(), "The states are still being read: try again.");
+            return new Refused(Errors.COORDINATOR_LOAD_IN_PROGRESS.code(), "Mirror state is still loading: try again.");
         }
         return cluster.image().mirrors().containsKey(mirror)
                 ? null
-                : new Refused(
-                        MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror of the name '" + mirror + "'.");
+                : new Refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror '" + mirror + "'.");
     }
 
     private ReadMirrorStatesResponse read(ReadMirrorStatesRequest asked) {
@@ -125,7 +123,7 @@ final class StateHandler {
                 state -> result(state.topicId(), state.partition(), () -> {
                     if (state.leaderEpoch() < 0) {
                         throw new IllegalArgumentException(
-                                "a state is written with a leader epoch, not " + state.leaderEpoch());
+                                "a state update requires a valid leader epoch, not " + state.leaderEpoch());
                     }
                     PartitionState next = new PartitionState(
                             phase(state.state()),
@@ -154,7 +152,9 @@ final class StateHandler {
     private ReadMirrorOffsetsResponse offsets(ReadMirrorOffsetsRequest asked) {
         if (!states.isLoaded()) {
             return new ReadMirrorOffsetsResponse(
-                    Errors.COORDINATOR_LOAD_IN_PROGRESS.code(), "The positions are still being read.", List.of());
+                    Errors.COORDINATOR_LOAD_IN_PROGRESS.code(),
+                    "The last mirrored offsets are still loading.",
+                    List.of());
         }
         List<MirroredPosition> found = new ArrayList<>();
         for (Uuid topicId : asked.topicIds()) {
@@ -178,7 +178,7 @@ final class StateHandler {
         if (each.leaderEpoch() < 0 || each.leaderEpoch() > most) {
             throw new Refused(
                     Errors.INVALID_REQUEST.code(),
-                    "A leader epoch is between 0 and " + most + ", not " + each.leaderEpoch() + ".");
+                    "The leader epoch must be between 0 and " + most + ", not " + each.leaderEpoch() + ".");
         }
         return local.raiseLeaderEpoch(
                         new MirrorPartition("", name(each.topicId()), each.topicId(), each.partition()),

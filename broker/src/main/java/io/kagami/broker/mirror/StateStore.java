@@ -153,7 +153,8 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
             int number = i;
             Partition partition = partitions
                     .get(image.id(), i)
-                    .orElseThrow(() -> new IllegalStateException(image.name() + "-" + number + " is not here"));
+                    .orElseThrow(
+                            () -> new IllegalStateException(image.name() + "-" + number + " is not on this broker"));
             Held held = new Held();
             list.add(new Shard(held, new GroupCommit<>(new PartitionRecords(partition, clock), held, later)));
         }
@@ -237,7 +238,7 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
         if (!isLoaded()) {
             throw new Refused(
                     Errors.COORDINATOR_LOAD_IN_PROGRESS.code(),
-                    "The states of the mirrors are still being read from " + topic.name() + ": try again.");
+                    "Mirror state is still loading from " + topic.name() + ": try again.");
         }
         for (int p = 0; p < image.partitions(); p++) {
             if (phase(image, p) != Phase.STOPPED) {
@@ -538,7 +539,7 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
                         LOG.atWarn()
                                 .addKeyValue("key", key)
                                 .addKeyValue("reason", failure.toString())
-                                .log("What belongs to no mirror any more could not be forgotten; trying again");
+                                .log("Failed to delete obsolete mirror state; retrying");
                         later.execute(() -> forget(key, stillDue));
                     }
                 });

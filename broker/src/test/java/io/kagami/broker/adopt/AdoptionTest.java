@@ -160,7 +160,7 @@ class AdoptionTest {
     void thePlanOfARealMetadataLogIsPrintedAndNothingChanges() throws IOException {
         Map<String, String> before = tree(source);
         Ran plan = run();
-        assertThat(plan.out()).contains("gets a cluster id of its own, not theirs", "set cluster.id=theirs in");
+        assertThat(plan.out()).contains("will generate a new cluster id, not theirs", "set cluster.id=theirs in");
         assertThat(plan.code()).as(plan.err()).isZero();
         assertThat(plan.out())
                 .contains("Apache Kafka, cluster theirs, stopped cleanly")
@@ -177,7 +177,7 @@ class AdoptionTest {
         assertThat(run("--yes").code()).isZero();
         assertThat(tree(source)).isEqualTo(before);
         assertAdopted(before);
-        assertThat(run("--yes").out()).contains("it is here already", "There is nothing to adopt.");
+        assertThat(run("--yes").out()).contains("it already exists on this broker", "There is nothing to adopt.");
     }
 
     @ParameterizedTest
@@ -196,7 +196,7 @@ class AdoptionTest {
                 assertThatThrownBy(() -> Adoption.refuseUnfinished(target))
                         .isInstanceOf(AdoptionFailed.class)
                         .hasMessageContaining("was not finished");
-                assertThat(run().out()).contains("was begun here and not finished", "Nothing has been changed.");
+                assertThat(run().out()).contains("Found an incomplete adoption", "Nothing has been changed.");
             }
             Ran resumed = run(args);
             assertThat(resumed.code())
@@ -295,11 +295,11 @@ class AdoptionTest {
         Files.delete(source.resolve("meta.properties"));
         assertThat(run().err()).contains("has no meta.properties");
         Files.writeString(source.resolve("meta.properties"), "version=0\nbroker.id=1\n");
-        assertThat(run().err()).contains("migrated to KRaft");
+        assertThat(run().err()).contains("migrate a ZooKeeper-based cluster to KRaft");
         wipe(source.resolve(METADATA));
         assertThat(run().err()).contains("there is no metadata log in").contains("--metadata");
         wipe(source);
-        assertThat(run().err()).contains("is no directory");
+        assertThat(run().err()).contains("is not a directory");
         assertThat(run("--fast").code()).isEqualTo(2);
         assertThat(run("--metadata").code()).isEqualTo(2);
     }
@@ -309,15 +309,15 @@ class AdoptionTest {
         Path log = source.resolve(METADATA).resolve("00000000000000000000.log");
         byte[] bytes = Files.readAllBytes(log);
         Files.write(log, java.util.Arrays.copyOf(bytes, bytes.length - 3));
-        assertThat(run().err()).contains("the metadata log is damaged in " + log, "position", "stopped cleanly");
+        assertThat(run().err()).contains("the metadata log is damaged in " + log, "position", "shut down cleanly");
         Files.delete(source.resolve(".kafka_cleanshutdown"));
         assertThat(run().code()).isZero();
         Path unknown = Files.createDirectories(source.resolve("unknown-0"));
         Files.writeString(unknown.resolve("partition.metadata"), "version: 0\ntopic_id: AAAAAAAAAAcAAAAAAAAABw");
         Files.write(unknown.resolve("00000000000000000000.log"), batch(0, "x"));
-        assertThat(run().err()).contains("ends torn", unknown.toString());
+        assertThat(run().err()).contains("ends with an incomplete write", unknown.toString());
         Files.write(log, bytes);
-        assertThat(run().out()).containsPattern("left +stray: the metadata knows no such topic");
+        assertThat(run().out()).containsPattern("left +stray: the topic is not in the metadata");
         Files.write(source.resolve(METADATA).resolve("00000000000000009999.log"), batch(9999, "x"));
         assertThat(run().err()).contains("a batch has offset 9999 where");
     }
@@ -372,22 +372,22 @@ class AdoptionTest {
         Files.write(index, new byte[8]);
         Files.move(first, log.resolve("kept"));
         assertThat(run().out())
-                .containsPattern("refused +partition 1 has no segment at all, although offsets up to 5 were once known")
+                .containsPattern("refused +partition 1 has no segments, although offsets up to 5 were checkpointed")
                 .contains(log.toString(), "There is nothing to adopt.");
         Files.writeString(source.resolve("recovery-point-offset-checkpoint"), "0\n0\n");
         Files.delete(source.resolve("log-start-offset-checkpoint"));
-        assertThat(run().out()).contains("partition 1 has no segment at all, although it has " + index.getFileName());
+        assertThat(run().out()).contains("partition 1 has no segments, although it has " + index.getFileName());
         Files.write(log.resolve("00000000000000000005.log"), batch(5, "x"));
-        assertThat(run().out()).contains("partition 1 has " + index.getFileName() + " and not the segment");
+        assertThat(run().out()).contains("partition 1 has " + index.getFileName() + " but not its segment");
         Files.delete(index);
         assertThat(run().out()).containsPattern("t +3 +\\d+ +adopt");
         Files.writeString(source.resolve("log-start-offset-checkpoint"), "0\n1\nt 1 2\n");
         assertThat(run().out())
-                .contains("partition 1 begins at offset 5, although its log start was written down as 2");
+                .contains("partition 1 begins at offset 5, although its checkpointed log start offset is 2");
         Files.delete(log.resolve("00000000000000000005.log"));
         Files.write(first, batch(0, "x", 3));
         Files.writeString(source.resolve("recovery-point-offset-checkpoint"), "0\n1\nt 1 4\n");
-        assertThat(run().out()).contains("partition 1 ends at offset 3, although everything below 4 was once known");
+        assertThat(run().out()).contains("partition 1 ends at offset 3, although everything below 4 was checkpointed");
     }
 
     @Test
@@ -424,7 +424,7 @@ class AdoptionTest {
         assertThat(run().out())
                 .contains(
                         "In t-2 a transaction of producer id 77 is open from offset 5 on, since 1970-01-01T00:00:01Z",
-                        "until it ends, when its producer comes back or its time is over");
+                        "until the transaction completes or times out");
     }
 
     @Test

@@ -120,20 +120,20 @@ class BrokerConfigTest {
                 "listeners=9092 | is not NAME://host:port",
                 "listeners=PLAINTEXT://127.0.0.1:99999 | is not NAME://host:port",
                 "listeners=, | must name at least one listener",
-                "listeners=PLAINTEXT://127.0.0.1:1,PLAINTEXT://127.0.0.1:2 | named twice",
+                "listeners=PLAINTEXT://127.0.0.1:1,PLAINTEXT://127.0.0.1:2 | defined twice",
                 "listeners=PLAINTEXT://192.168.1.7:9092 | allow.plaintext=true",
                 "listeners=PLAINTEXT://:9092 | allow.plaintext=true",
-                "listeners=SSL://127.0.0.1:9092 | only PLAINTEXT is supported yet",
+                "listeners=SSL://127.0.0.1:9092 | only PLAINTEXT is supported",
                 "listeners=INSIDE://127.0.0.1:9092 | listener.security.protocol.map",
-                "advertised.listeners=OTHER://example.org:9092 | there is no listener OTHER",
+                "advertised.listeners=OTHER://example.org:9092 | listeners does not define OTHER",
                 "advertised.listeners=PLAINTEXT://0.0.0.0:9092 | clients cannot connect",
                 "metrics.listener=127.0.0.1:9464 | is not http://host:port",
-                "socket.send.buffer.bytes=0 | 0 is no size",
+                "socket.send.buffer.bytes=0 | must be positive, or -1",
                 "socket.receive.buffer.bytes=-2 | socket.receive.buffer.bytes",
                 "connections.max.idle.ms=0 | must be at least 1000, or -1 for never",
-                "log.retention.ms=0 | must be -1 for no limit, or 1 and more, not 0",
-                "group.min.session.timeout.ms=2000000 | must not be above group.max.session.timeout.ms",
-                "mirror.failed.retry.initial.backoff.ms=400000 | must not be above mirror.failed.retry.max.backoff.ms",
+                "log.retention.ms=0 | must be -1 for no limit, or at least 1, not 0",
+                "group.min.session.timeout.ms=2000000 | must not exceed group.max.session.timeout.ms",
+                "mirror.failed.retry.initial.backoff.ms=400000 | must not exceed mirror.failed.retry.max.backoff.ms",
                 "mirror.unknown=1 | unknown key mirror.unknown"
             })
     void whatIsWrongIsNamedWithItsLine(String line, String violation) {
@@ -153,7 +153,7 @@ class BrokerConfigTest {
     @Test
     void theDataDirectoryIsNeeded() {
         assertThatThrownBy(() -> BrokerConfigReader.parse(List.of("node.id=1"), "test.properties"))
-                .hasMessageContaining("test.properties: log.dirs is needed");
+                .hasMessageContaining("test.properties: log.dirs is required");
     }
 
     @Test
@@ -174,7 +174,7 @@ class BrokerConfigTest {
     @Test
     void aDataDirectoryNamedTwiceIsRefused() {
         assertThatThrownBy(() -> BrokerConfigReader.parse(List.of("log.dirs=/a,/b/../a"), "test.properties"))
-                .hasMessageContaining("log.dirs: names /b/../a twice");
+                .hasMessageContaining("log.dirs: lists /b/../a twice");
     }
 
     @Test
@@ -212,13 +212,13 @@ class BrokerConfigTest {
         assertThat(parse("socket.request.max.bytes=2048", "message.max.bytes=3000")
                         .warnings())
                 .containsExactly(
-                        "socket.request.max.bytes=2048 is below message.max.bytes=3000: the largest batches never arrive");
+                        "socket.request.max.bytes=2048 is below message.max.bytes=3000: requests with the largest batches will be rejected");
     }
 
     @Test
     void listeningOnAllAddressesNeedsAnAdvertisedOne() {
         assertThatThrownBy(() -> parse("listeners=PLAINTEXT://0.0.0.0:9092", "allow.plaintext=true"))
-                .hasMessageContaining("advertised.listeners must say");
+                .hasMessageContaining("set advertised.listeners");
         BrokerConfig config = parse(
                 "listeners=PLAINTEXT://0.0.0.0:9092",
                 "allow.plaintext=true",

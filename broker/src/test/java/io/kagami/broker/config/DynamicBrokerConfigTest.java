@@ -81,22 +81,19 @@ class DynamicBrokerConfigTest {
                 "log.cleanup.policy | burn | Invalid value burn for configuration log.cleanup.policy: String must be one of:"
                         + " compact, delete",
                 "log.retention.ms | -1 | -",
-                "log.retention.ms | 0 | dynamic broker config: log.retention.ms: must be -1 for no limit, or 1 and more, not 0",
+                "log.retention.ms | 0 | dynamic broker config: log.retention.ms: must be -1 for no limit, or at least 1, not 0",
                 "log.local.retention.ms | x | Invalid value x for configuration log.local.retention.ms: Not a number of type"
                         + " LONG",
                 "log.cleaner.threads | 1 | -",
                 "log.cleaner.threads | 4 | -",
-                "log.cleaner.threads | 5 | log.cleaner.threads can at most double or halve at a time: it is 2 now, not to be 5"
-                        + " next",
+                "log.cleaner.threads | 5 | log.cleaner.threads can at most double or halve per update: the current value is 2, the requested value is 5",
                 "log.cleaner.threads | 0 | Invalid value 0 for configuration log.cleaner.threads: Value must be at least 1",
                 "num.network.threads | 20 | -",
-                "num.network.threads | 19 | num.network.threads can at most double or halve at a time: it is 40 now, not to be"
-                        + " 19 next",
+                "num.network.threads | 19 | num.network.threads can at most double or halve per update: the current value is 40, the requested value is 19",
                 "num.network.threads | 80 | -",
                 "num.network.threads | x | Invalid value x for configuration num.network.threads: Not a number of type INT",
                 "max.connections | 2147483647 | -",
-                "max.connections.per.ip | 0 | dynamic broker config: max.connections.per.ip: 0 lets nobody in, unless"
-                        + " max.connections.per.ip.overrides names somebody",
+                "max.connections.per.ip | 0 | dynamic broker config: max.connections.per.ip: 0 rejects all connections; raise it or set max.connections.per.ip.overrides",
                 "max.connections.per.ip.overrides | 127.0.0.1:3,::1:4 | -",
                 "max.connections.per.ip.overrides | 127.0.0.1 | dynamic broker config: max.connections.per.ip.overrides:"
                         + " \"127.0.0.1\" is not host:count",
@@ -120,7 +117,7 @@ class DynamicBrokerConfigTest {
         change("1", Map.of("num.network.threads", "80"));
         Map<String, String> wanted = Map.of("num.network.threads", "81");
         assertThat(live.problem(wanted, wanted))
-                .hasValueSatisfying(problem -> assertThat(problem).contains("at most 80 while the broker runs"));
+                .hasValueSatisfying(problem -> assertThat(problem).contains("at most 80 without a restart"));
     }
 
     @Test
@@ -131,6 +128,6 @@ class DynamicBrokerConfigTest {
                         wanted,
                         Map.of("log.cleaner.min.compaction.lag.ms", "5", "log.cleaner.max.compaction.lag.ms", "4")))
                 .hasValueSatisfying(
-                        problem -> assertThat(problem).contains("must not be above log.cleaner.max.compaction.lag.ms"));
+                        problem -> assertThat(problem).contains("must not exceed log.cleaner.max.compaction.lag.ms"));
     }
 }

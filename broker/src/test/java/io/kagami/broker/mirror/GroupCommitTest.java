@@ -153,7 +153,7 @@ class GroupCommitTest {
         assertThat(lost)
                 .failsWithin(java.time.Duration.ZERO)
                 .withThrowableThat()
-                .withMessageContaining("fake-0 could not be forced to disk: the disk is gone");
+                .withMessageContaining("fake-0 could not be flushed to disk: the disk is gone");
         assertThat(store.shown.states().get(KEY).state().phase()).isEqualTo(Phase.LOG_ALIGNMENT);
         log.forceFails = () -> false;
         CompletableFuture<PartitionState> refused = store.propose(KEY, Phase.MIRRORING, 1, 1);

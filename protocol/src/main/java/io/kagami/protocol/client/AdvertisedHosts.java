@@ -43,16 +43,17 @@ public final class AdvertisedHosts {
             return null;
         }
         if (ownPorts.contains(node.port()) && isHere(address)) {
-            return "that is this broker itself: the source is this very cluster, or its advertised.listeners are wrong";
+            return "it is this broker's own address: source and destination are the same cluster, or its"
+                    + " advertised.listeners are wrong";
         }
         if (!allowed.isEmpty()) {
             return isAllowed(node.host().toLowerCase(Locale.ROOT))
                     ? null
-                    : "it is not among the hosts that sources may name (mirror.source.allowed.hosts)";
+                    : "the host is not allowed (mirror.source.allowed.hosts)";
         }
         return address.isAnyLocalAddress() || address.isLinkLocalAddress() || address.isMulticastAddress()
                 ? address.getHostAddress()
-                        + " is no address of a broker; if it is, mirror.source.allowed.hosts must name it"
+                        + " is not a valid broker address; to allow it, add it to mirror.source.allowed.hosts"
                 : null;
     }
 

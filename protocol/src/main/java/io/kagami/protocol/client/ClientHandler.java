@@ -161,7 +161,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
             parts.release();
             entry.future()
                     .completeExceptionally(new IOException(
-                            NettyConnection.IN_FLIGHT_MAX + " requests to " + node + " wait for an answer already"));
+                            NettyConnection.IN_FLIGHT_MAX + " requests to " + node + " are already in flight"));
             return;
         }
         if (sasl || authenticator == null || System.nanoTime() - reauthenticateAtNanos < 0) {
@@ -201,7 +201,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
         } catch (RuntimeException e) {
             frame.release();
             String what = entry == null ? "" : Messages.nameOf(entry.apiKey()) + " version " + entry.version() + ": ";
-            close("malformed answer, " + what + e.getMessage(), e);
+            close("malformed response, " + what + e.getMessage(), e);
             return;
         }
         inFlight.remove();
@@ -216,7 +216,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
 
     private static FrameReply decode(InFlight entry, ByteBuf frame) {
         if (entry == null) {
-            throw new MalformedFrame("an answer of " + frame.readableBytes() + " bytes to no request");
+            throw new MalformedFrame("a response of " + frame.readableBytes() + " bytes with no request in flight");
         }
         int size = frame.readableBytes() + Integer.BYTES;
         ByteBufReadable in = new ByteBufReadable(frame);
@@ -224,7 +224,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
         ResponseHeaderData header = new ResponseHeaderData(in, Messages.responseHeaderVersion(key, entry.version()));
         if (header.correlationId() != entry.correlationId()) {
             throw new MalformedFrame(
-                    "correlation id " + header.correlationId() + " where " + entry.correlationId() + " is due");
+                    "correlation id " + header.correlationId() + " where " + entry.correlationId() + " was expected");
         }
         short version = entry.version();
         if (NettyConnection.isApiVersions(key) && refused(frame)) {
@@ -259,7 +259,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
         InFlight first = inFlight.peek();
         if (first != null && System.nanoTime() - first.deadlineNanos() >= 0) {
             close(
-                    "no answer to " + Messages.nameOf(first.apiKey()) + " within "
+                    "no response to " + Messages.nameOf(first.apiKey()) + " within "
                             + timeout(first.apiKey()).toMillis() + " ms: timed out; " + ConnectionFaults.TIMEOUT_REMEDY,
                     null);
         } else if (!held.isEmpty()) {
@@ -267,7 +267,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
                 close("SASL re-authentication timed out after " + requestTimeout.toMillis() + " ms", null);
             }
         } else if (first == null && idle.toMillis() > 0 && System.nanoTime() - lastUseNanos >= idle.toNanos()) {
-            release("not used for " + idle.toMillis() + " ms");
+            release("idle for " + idle.toMillis() + " ms");
         }
     }
 

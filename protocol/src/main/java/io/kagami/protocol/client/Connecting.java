@@ -135,7 +135,10 @@ final class Connecting {
                 .filter(address -> options.advertised().refusal(node, address) == null)
                 .forEach(untried::add);
         if (untried.isEmpty()) {
-            fail("the source names this address, and " + options.advertised().refusal(node, addresses.get(0)), null);
+            fail(
+                    "the source advertises this address, and "
+                            + options.advertised().refusal(node, addresses.get(0)),
+                    null);
             return;
         }
         headStartMs = Math.min(HEAD_START_MS_MAX, options.connectTimeout().toMillis() / untried.size());
@@ -218,7 +221,7 @@ final class Connecting {
     }
 
     private void requestVersions(Attempt attempt, short version, Consumer<ApiVersionsResponseData> then) {
-        attempt.step = "waiting for the ApiVersions answer";
+        attempt.step = "waiting for the ApiVersions response";
         ApiVersionsRequestData request = new ApiVersionsRequestData();
         if (version >= FIRST_VERSION) {
             request.setClientSoftwareName(ApiVersionsAnswer.KAGAMI).setClientSoftwareVersion(SOFTWARE_VERSION);
@@ -244,7 +247,7 @@ final class Connecting {
             int lower = range == null ? 0 : Math.min(range.maxVersion(), version - 1);
             askVersions(attempt, (short) Math.max(0, lower));
         } else if (error != Errors.NONE) {
-            handshakeFailed(attempt, closed("ApiVersions was answered with " + error + ": " + error.message(), null));
+            handshakeFailed(attempt, closed("ApiVersions returned " + error + ": " + error.message(), null));
         } else {
             host.responded(attempt.address);
             pending.remove(attempt);

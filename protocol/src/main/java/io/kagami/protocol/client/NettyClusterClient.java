@@ -156,7 +156,7 @@ public final class NettyClusterClient implements ClusterClient {
             return located(answer.nodeId(), answer.host(), answer.port());
         }
         if (answer.coordinators().size() != 1) {
-            throw new IllegalStateException("FindCoordinator for one key was answered with "
+            throw new IllegalStateException("FindCoordinator for one key returned "
                     + answer.coordinators().size());
         }
         FindCoordinatorResponseData.Coordinator found = answer.coordinators().get(0);
@@ -196,7 +196,7 @@ public final class NettyClusterClient implements ClusterClient {
             boolean again,
             CompletableFuture<T> result) {
         if (at == lines.size() || closed) {
-            String why = closed ? "this client has been closed" : "no broker answers: " + failures;
+            String why = closed ? "this client has been closed" : "no broker is reachable: " + failures;
             result.completeExceptionally(new ConnectionClosed(why, null));
             return;
         }

@@ -102,7 +102,7 @@ public final class NettyConnection implements Connection {
 
     @Override
     public void close() {
-        handler.release("closed by this side");
+        handler.release("closed locally");
     }
 
     /** Whether this side closed the connection while it was healthy. */

@@ -28,7 +28,7 @@ class AdvertisedHostsTest {
         for (String impossible : List.of("169.254.169.254", "0.0.0.0", "224.0.0.1", "fe80::1", "::", "ff02::1")) {
             assertThat(refusal(List.of(), 1, "kafka1", impossible, 9093))
                     .as(impossible)
-                    .contains("no address of a broker", "mirror.source.allowed.hosts");
+                    .contains("not a valid broker address", "mirror.source.allowed.hosts");
         }
     }
 
@@ -39,15 +39,15 @@ class AdvertisedHostsTest {
         assertThat(refusal(allowed, 1, "a.B.Example.com", "10.1.2.3", 9092)).isNull();
         assertThat(refusal(allowed, 1, "169.254.7.7", "169.254.7.7", 9092)).isNull();
         for (String other : List.of("kafka2", "example.com", "evil-example.com", "kafka1.example.org")) {
-            assertThat(refusal(allowed, 1, other, "10.1.2.3", 9092)).as(other).contains("not among the hosts");
+            assertThat(refusal(allowed, 1, other, "10.1.2.3", 9092)).as(other).contains("the host is not allowed");
         }
     }
 
     @Test
     void thisBrokerIsNoBrokerOfItsSourceWhateverTheListSays() {
-        assertThat(refusal(List.of(), 1, "localhost", "127.0.0.1", OWN)).contains("this broker itself");
+        assertThat(refusal(List.of(), 1, "localhost", "127.0.0.1", OWN)).contains("this broker's own address");
         assertThat(refusal(List.of("localhost"), 1, "localhost", "127.0.0.1", OWN))
-                .contains("this broker itself");
+                .contains("this broker's own address");
     }
 
     @Test

@@ -138,7 +138,7 @@ class NettyClusterClientTest {
             Connection own = get(client.connect(2));
             assertThat(own.node()).isEqualTo(other.node(2));
             client.close();
-            assertThat(get(own.closed())).hasMessageContaining("closed by this side");
+            assertThat(get(own.closed())).hasMessageContaining("closed locally");
         }
     }
 

@@ -174,12 +174,12 @@ class NettyConnectionTest {
             CompletableFuture<Reply> second = connection.send(new ListGroupsRequestData());
             assertThat(failure(first))
                     .isInstanceOf(ConnectionClosed.class)
-                    .hasMessageContaining("no answer to ListGroups within 200 ms");
+                    .hasMessageContaining("no response to ListGroups within 200 ms");
             assertThat(failure(second)).isInstanceOf(ConnectionClosed.class);
             assertThat(connection.closed().get(60, TimeUnit.SECONDS)).hasMessageContaining("4@127.0.0.1");
             assertThat(connection.open()).isFalse();
             assertThat(failure(connection.send(new ListGroupsRequestData())))
-                    .hasMessageContaining("no answer to ListGroups");
+                    .hasMessageContaining("no response to ListGroups");
         }
     }
 
@@ -201,7 +201,7 @@ class NettyConnectionTest {
                     .send(new ListGroupsRequestData())
                     .get(60, TimeUnit.SECONDS)
                     .close();
-            assertThat(connection.closed().get(60, TimeUnit.SECONDS)).hasMessageContaining("not used for 300 ms");
+            assertThat(connection.closed().get(60, TimeUnit.SECONDS)).hasMessageContaining("idle for 300 ms");
         }
     }
 
@@ -215,7 +215,7 @@ class NettyConnectionTest {
             // Netty's tail logs the exception; the connection stays until our side gives up
             CompletableFuture<Reply> reply = connection.send(new ListGroupsRequestData());
             connection.close();
-            assertThat(failure(reply)).isInstanceOf(ConnectionClosed.class).hasMessageContaining("closed by this side");
+            assertThat(failure(reply)).isInstanceOf(ConnectionClosed.class).hasMessageContaining("closed locally");
         }
         try (FakeBroker broker = raw((ctx, frame) -> ctx.close());
                 NettyConnection connection = connect(broker)) {
@@ -254,7 +254,7 @@ class NettyConnectionTest {
 
     @Test
     void answersThatCannotBeTrustedCloseTheConnection() throws Exception {
-        assertCloses((ctx, frame) -> answer(ctx, 99, "000000000000"), "correlation id 99 where 1 is due");
+        assertCloses((ctx, frame) -> answer(ctx, 99, "000000000000"), "correlation id 99 where 1 was expected");
         assertCloses((ctx, frame) -> answer(ctx, 1, "00000000" + "0000" + "7fffffff"), "declares 2147483647 elements");
         assertCloses(
                 (ctx, frame) -> ctx.writeAndFlush(ctx.alloc().buffer().writeInt(2_000_000)),
@@ -327,7 +327,7 @@ class NettyConnectionTest {
                     .send(new ListGroupsRequestData())
                     .get(60, TimeUnit.SECONDS)
                     .close();
-            assertThat(connection.closed().get(60, TimeUnit.SECONDS)).hasMessageContaining("to no request");
+            assertThat(connection.closed().get(60, TimeUnit.SECONDS)).hasMessageContaining("with no request in flight");
         }
     }
 
@@ -345,7 +345,7 @@ class NettyConnectionTest {
                         "no connection to no-such-host.invalid:9092: cannot resolve no-such-host.invalid: the name is not known");
         try (FakeBroker silent = FakeBroker.raw(group, (ctx, frame) -> {})) {
             assertThat(failure(NettyConnection.connect(options(60_000, 300), silent.node(1), group)))
-                    .hasMessageContaining("no connection within 300 ms (waiting for the ApiVersions answer)");
+                    .hasMessageContaining("no connection within 300 ms (waiting for the ApiVersions response)");
         }
         try (FakeBroker closing = FakeBroker.raw(group, (ctx, frame) -> ctx.close())) {
             assertThat(failure(NettyConnection.connect(options(60_000, 5_000), closing.node(1), group)))
@@ -362,7 +362,7 @@ class NettyConnectionTest {
                 replies.add(connection.send(new ListGroupsRequestData()));
             }
             assertThat(failure(replies.get(NettyConnection.IN_FLIGHT_MAX)))
-                    .hasMessageContaining("wait for an answer already");
+                    .hasMessageContaining("are already in flight");
             assertThat(replies.get(0)).isNotDone();
             assertThat(connection.open()).isTrue();
         }
@@ -447,7 +447,7 @@ class NettyConnectionTest {
             NettyConnection connection = connect(broker);
             connection.close();
             connection.close();
-            assertThat(connection.closed().get(60, TimeUnit.SECONDS)).hasMessageContaining("closed by this side");
+            assertThat(connection.closed().get(60, TimeUnit.SECONDS)).hasMessageContaining("closed locally");
             assertThat(failure(connection.send(new ListGroupsRequestData()))).isInstanceOf(ConnectionClosed.class);
             assertThatThrownBy(() -> PrivateMessages.request(
                             PrivateApi.LIST_CLUSTER_MIRRORS, new MirrorMessages.DeleteClusterMirrorRequest("x")))

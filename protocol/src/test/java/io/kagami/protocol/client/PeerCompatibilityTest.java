@@ -171,7 +171,7 @@ class PeerCompatibilityTest {
         try (FakeBroker broker = FakeBroker.start(group, Map.of())) {
             NettyConnection connection = connect(broker);
             assertThatThrownBy(() -> get(connection.send(new FetchRequestData())))
-                    .hasMessageContaining("no answer to Fetch within 100 ms");
+                    .hasMessageContaining("no response to Fetch within 100 ms");
             connection.close();
             assertThat(connection.released()).isFalse();
         }
@@ -191,7 +191,7 @@ class PeerCompatibilityTest {
             Connection own = get(client.connect(7));
             assertThat(get(client.metadata(List.of())).clusterId()).isEqualTo("c");
             assertThat(client.knows(7)).isFalse();
-            assertThat(get(own.closed())).hasMessageContaining("closed by this side");
+            assertThat(get(own.closed())).hasMessageContaining("closed locally");
         }
     }
 

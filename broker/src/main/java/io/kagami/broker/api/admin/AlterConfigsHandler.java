@@ -228,8 +228,8 @@ final class AlterConfigsHandler {
                 : Optional.of(refusal(
                         Errors.INVALID_REQUEST,
                         "Topic '" + topic.name() + "' belongs to the mirror '" + topic.mirror()
-                                + "', which takes its settings from the source: change " + String.join(", ", theirs)
-                                + " there, or stop the topic in the mirror first."));
+                                + "', which syncs its configs from the source: change " + String.join(", ", theirs)
+                                + " on the source, or stop mirroring the topic first."));
     }
 
     private static Optional<Refusal> unknownType(Asked asked) {
@@ -249,8 +249,7 @@ final class AlterConfigsHandler {
         }
         return OwnTopics.reserved(topic)
                 ? Optional.of(refusal(
-                        Errors.INVALID_TOPIC_EXCEPTION,
-                        "Topic '" + topic + "' is the broker's own: it is not altered."))
+                        Errors.INVALID_TOPIC_EXCEPTION, "Topic '" + topic + "' is internal and cannot be altered."))
                 : Optional.empty();
     }
 

@@ -327,12 +327,12 @@ final class TopicHandler {
         if (OwnTopics.reserved(topic.name())) {
             refusal = new Refusal(
                     Errors.INVALID_TOPIC_EXCEPTION.code(),
-                    "Topic '" + topic.name() + "' holds what this cluster's mirrors know: it is not deleted.");
+                    "Topic '" + topic.name() + "' stores mirror state and cannot be deleted.");
         } else if (mirrored.stopping(topic)) {
             refusal = new Refusal(
                     Errors.INVALID_REQUEST.code(),
                     "Topic '" + topic.name() + "' belongs to the mirror '" + topic.mirror()
-                            + "', whose stop has not ended yet: try again when it has.");
+                            + "', which is still stopping it. Retry when all its partitions are STOPPED.");
         }
         if (refusal != null) {
             return CompletableFuture.completedFuture(deleted(topic.name(), topic.id(), refusal));

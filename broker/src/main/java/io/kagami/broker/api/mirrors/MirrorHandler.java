@@ -147,7 +147,8 @@ public final class MirrorHandler {
     private static MirrorTopicsRequest withTopics(Body body) {
         MirrorTopicsRequest request = (MirrorTopicsRequest) body;
         if (request.topics().isEmpty()) {
-            throw new Refused(Errors.INVALID_REQUEST.code(), "No topics were named: give names, patterns or all.");
+            throw new Refused(
+                    Errors.INVALID_REQUEST.code(), "No topics were specified: pass topic names, patterns or all.");
         }
         return request;
     }
@@ -173,7 +174,7 @@ public final class MirrorHandler {
             }
             if (!possible.contains(permit)) {
                 throw new Refused(
-                        Errors.INVALID_REQUEST.code(), "\"" + option + "\" is no option of " + api.wireName());
+                        Errors.INVALID_REQUEST.code(), "\"" + option + "\" is not an option of " + api.wireName());
             }
             permits.add(permit);
         }

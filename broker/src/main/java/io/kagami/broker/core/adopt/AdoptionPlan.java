@@ -112,7 +112,7 @@ public record AdoptionPlan(List<Row> rows, List<Journal.Log> logs, List<ClusterR
                     TopicImage here = state.topics().get(topic.name());
                     if (here != null && here.id().equals(topic.id())) {
                         markUsed(topic);
-                        rows.add(new Row(topic.name(), count, 0, Verdict.HERE, "it is here already"));
+                        rows.add(new Row(topic.name(), count, 0, Verdict.HERE, "it already exists on this broker"));
                         continue;
                     }
                     chosen = choose(topic);
@@ -150,7 +150,7 @@ public record AdoptionPlan(List<Row> rows, List<Journal.Log> logs, List<ClusterR
         /** One directory for each partition. */
         private List<SourceLog> choose(SourceCatalog.Topic topic) throws Refused {
             if (topic.partitions().isEmpty()) {
-                throw new Refused("the metadata has no partitions of it");
+                throw new Refused("the metadata lists no partitions for it");
             }
             List<SourceLog> chosen = new ArrayList<>();
             for (int i = 0; i < topic.partitions().size(); i++) {
@@ -165,7 +165,7 @@ public record AdoptionPlan(List<Row> rows, List<Journal.Log> logs, List<ClusterR
             if (candidates.isEmpty()) {
                 throw new Refused(
                         "partition " + number + " is not in the directories given; its replicas are on broker "
-                                + list(partition.replicas()) + ": name the directories of one of them too");
+                                + list(partition.replicas()) + ": add the log directories of one of them");
             }
             List<SourceLog> inSync = candidates.stream()
                     .filter(log -> partition.complete().contains(log.node()))
@@ -173,7 +173,7 @@ public record AdoptionPlan(List<Row> rows, List<Journal.Log> logs, List<ClusterR
             if (inSync.isEmpty()) {
                 throw new Refused("partition " + number + " of broker "
                         + candidates.get(0).node() + " was not in sync; broker " + list(partition.complete())
-                        + " has all of it: name the directories of that one");
+                        + " has a complete replica: use its log directories");
             }
             SourceLog best = inSync.stream()
                     .filter(log -> log.node() == partition.leader())
@@ -181,13 +181,13 @@ public record AdoptionPlan(List<Row> rows, List<Journal.Log> logs, List<ClusterR
                     .orElse(inSync.get(0));
             if (inSync.stream().filter(log -> log.node() == best.node()).count() > 1) {
                 throw new Refused("broker " + best.node() + " has partition " + number
-                        + " in two directories: start that broker once, it settles which one counts, and stop it");
+                        + " in two directories: start and stop that broker so that it selects one");
             }
             if (best.problem() != null) {
                 throw new Refused("partition " + number + " " + best.problem());
             }
             if (best.topicId().equals(Uuid.ZERO_UUID)) {
-                throw new Refused("the directory " + best.path() + " does not say which topic id it belongs to");
+                throw new Refused("the directory " + best.path() + " has no topic id");
             }
             return best;
         }
@@ -198,13 +198,13 @@ public record AdoptionPlan(List<Row> rows, List<Journal.Log> logs, List<ClusterR
                     topic.name(), topic.id(), epochs(topic, chosen), configs(topic, dropped), null, Uuid.ZERO_UUID);
             TopicImage here = state.topics().get(topic.name());
             if (here != null) {
-                throw new Refused("another topic of that name is here, with id " + here.id()
+                throw new Refused("a different topic of that name exists, with id " + here.id()
                         + ": delete that one, or adopt into an empty Kagami");
             }
             for (SourceLog log : chosen) {
                 String name = topic.name() + "-" + log.partition();
                 if (target.occupied(name, log.path())) {
-                    throw new Refused("a directory " + name + " is in the way in the data directory");
+                    throw new Refused("a directory " + name + " already exists in the log directory");
                 }
             }
             ClusterState.Applied applied = state.apply(state.index() + 1, record);
@@ -221,22 +221,19 @@ public record AdoptionPlan(List<Row> rows, List<Journal.Log> logs, List<ClusterR
             markUsed(topic);
             if (topic.mirror() != null) {
                 notes.add("Topic " + topic.name() + " was in the mirror " + topic.mirror()
-                        + " and becomes an ordinary topic that clients may write to; mirrors are not adopted. Create the mirror"
-                        + " again and start the topic in it before clients come, and it goes on where it ended.");
+                        + " and becomes a writable topic; mirrors are not adopted. To resume mirroring, recreate the"
+                        + " mirror and start the topic before clients connect.");
             }
             chosen.forEach(log -> log.open().forEach(open -> tell(log, open)));
             rows.add(new Row(topic.name(), chosen.size(), bytes(chosen), Verdict.ADOPT, String.join("; ", dropped)));
         }
 
         private void tell(SourceLog log, OpenTransaction open) {
-            notes.add(
-                    "In " + log.topic() + "-" + log.partition() + " a transaction of producer id " + open.producerId()
-                            + " is open from offset " + open.firstOffset() + " on, "
-                            + (open.sinceMs() < 0
-                                    ? "nobody knows since when"
-                                    : "since " + Instant.ofEpochMilli(open.sinceMs()))
-                            + ": consumers with isolation.level=read_committed see nothing from that offset on until it ends, when its"
-                            + " producer comes back or its time is over. kafka-transactions find-hanging names it if nothing ends it.");
+            notes.add("In " + log.topic() + "-" + log.partition() + " a transaction of producer id " + open.producerId()
+                    + " is open from offset " + open.firstOffset() + " on, "
+                    + (open.sinceMs() < 0 ? "start time unknown" : "since " + Instant.ofEpochMilli(open.sinceMs()))
+                    + ": consumers with isolation.level=read_committed cannot read past that offset until the"
+                    + " transaction completes or times out. If it stays open, use kafka-transactions find-hanging.");
         }
 
         /** A new leader begins a new epoch: what it appends can always be told from what its predecessor had. */
@@ -252,7 +249,7 @@ public record AdoptionPlan(List<Row> rows, List<Journal.Log> logs, List<ClusterR
         private Map<String, String> configs(SourceCatalog.Topic topic, List<String> dropped) throws Refused {
             if ("true".equals(topic.configs().get("remote.storage.enable"))) {
                 throw new Refused(
-                        "a part of it may be in tiered storage (remote.storage.enable=true), which is not read here");
+                        "a part of it may be in tiered storage (remote.storage.enable=true), which Kagami does not support");
             }
             Map<String, String> all = new TreeMap<>(inherited);
             all.putAll(topic.configs());
@@ -267,7 +264,7 @@ public record AdoptionPlan(List<Row> rows, List<Journal.Log> logs, List<ClusterR
             }
             Optional<String> together = target.problem(kept);
             if (together.isPresent()) {
-                throw new Refused("its configs contradict each other: " + together.get());
+                throw new Refused("its configs conflict: " + together.get());
             }
             return kept;
         }
@@ -279,9 +276,9 @@ public record AdoptionPlan(List<Row> rows, List<Journal.Log> logs, List<ClusterR
             SourceCatalog.Topic topic = catalog.topics().get(log.topic());
             if (catalog.stray(log)) {
                 return (topic == null
-                                ? "stray: the metadata knows no such topic"
+                                ? "stray: the topic is not in the metadata"
                                 : "stray: the topic of that name has another id in the metadata")
-                        + ", and no record of it says that the one with id " + log.topicId() + " was deleted";
+                        + ", and no metadata record shows that the topic with id " + log.topicId() + " was deleted";
             }
             if (topic == null) {
                 return "its topic was deleted";

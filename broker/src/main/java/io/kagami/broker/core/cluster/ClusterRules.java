@@ -176,7 +176,7 @@ public final class ClusterRules {
                 ? Refusal.of(
                         Errors.INVALID_REQUEST,
                         "Topic '" + topic.name() + "' belongs to the mirror '" + topic.mirror()
-                                + "': stop it there before it is deleted.")
+                                + "': stop mirroring it before you delete it.")
                 : null;
     }
 
@@ -204,7 +204,7 @@ public final class ClusterRules {
         return Refusal.of(
                 Errors.INVALID_REQUEST,
                 "Topic '" + topic.name() + "' belongs to the mirror '" + topic.mirror()
-                        + "' and has as many partitions as at the source: stop it there before it gets more here.");
+                        + "' and follows the source's partition count: add partitions on the source, or stop mirroring it first.");
     }
 
     private static Refusal leaderEpochRaised(ClusterState state, LeaderEpochRaised record) {
@@ -243,7 +243,7 @@ public final class ClusterRules {
         }
         if (record.sourceClusterId() == null || record.sourceClusterId().isEmpty()) {
             return Refusal.of(
-                    Errors.INVALID_REQUEST, "The source of mirror '" + record.mirror() + "' told no cluster id.");
+                    Errors.INVALID_REQUEST, "The source of mirror '" + record.mirror() + "' returned no cluster id.");
         }
         String pinned = mirror.sourceClusterId();
         return pinned == null || pinned.equals(record.sourceClusterId())
@@ -294,9 +294,9 @@ public final class ClusterRules {
                 ? null
                 : Refusal.of(
                         Errors.INCONSISTENT_TOPIC_ID,
-                        "Topic '" + topic.name() + "' has the id " + topic.id() + " here and "
+                        "Topic '" + topic.name() + "' has the id " + topic.id() + " on the destination and "
                                 + (source.equals(Uuid.ZERO_UUID) ? "none" : source)
-                                + " at the source: these are not known to be the same topic.");
+                                + " on the source, so they may be different topics.");
     }
 
     private static Refusal desiredSet(ClusterState state, DesiredSet record) {
@@ -323,14 +323,14 @@ public final class ClusterRules {
         if (record.raises().size() > RAISES_MAX) {
             return Refusal.of(
                     Errors.INVALID_REQUEST,
-                    "At most " + RAISES_MAX + " leader epochs are raised at once, not "
+                    "At most " + RAISES_MAX + " leader epochs can be bumped in one request, not "
                             + record.raises().size() + ".");
         }
         for (LeaderEpochRaised each : record.raises()) {
             if (each.epoch() < 0 || each.partition() < 0) {
                 return Refusal.of(
                         Errors.INVALID_REQUEST,
-                        "Neither a leader epoch nor a partition is negative: " + each.epoch() + " of partition "
+                        "Leader epoch and partition must not be negative: epoch " + each.epoch() + " of partition "
                                 + each.partition() + ".");
             }
         }

@@ -220,8 +220,8 @@ public final class LedgerJson {
         try {
             Fields in = new Fields((Map<?, ?>) JsonText.read(text));
             if (in.number("version") != VERSION || !type.equals(in.text("type"))) {
-                throw new IllegalStateException("a ledger record is of version " + in.number("version") + " and type "
-                        + in.text("type") + "; this program reads version " + VERSION + " and looked for " + type);
+                throw new IllegalStateException("a ledger record has version " + in.number("version") + " and type "
+                        + in.text("type") + "; expected version " + VERSION + " and type " + type);
             }
             return how.apply(in);
         } catch (IllegalArgumentException | ClassCastException | NullPointerException e) {

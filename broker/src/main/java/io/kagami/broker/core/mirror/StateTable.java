@@ -100,7 +100,7 @@ public final class StateTable {
                 throw new FencedWrite(
                         Errors.FENCED_STATE_EPOCH,
                         key + " has state epoch " + storedEpoch + ", not " + expectedStateEpoch
-                                + ": another change came first");
+                                + ": it was updated concurrently");
             }
             // WriteMirrorStates does not carry the recovery index, and losing it would repeat a recopy.
             long recoveryIndex = stored == null ? 0 : stored.state().recoveryIndex();

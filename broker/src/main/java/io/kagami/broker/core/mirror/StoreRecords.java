@@ -84,7 +84,7 @@ public final class StoreRecords {
 
     /** @throws IllegalStateException as {@link #key(byte[])} */
     public static Cuts cuts(byte[] bytes) {
-        return read("list of cuts", bytes, in -> {
+        return read("list of truncations", bytes, in -> {
             requireVersion(in);
             return new Cuts(in.list(() -> new Cuts.Cut(in.int64(), in.int64())));
         });
@@ -114,7 +114,7 @@ public final class StoreRecords {
                 case CUTS -> new StoreKey.OfCuts(in.uuid(), in.int64(), in.int32());
                 default ->
                     throw new IllegalStateException("unknown type of mirror record: " + type
-                            + ". Another version of the program wrote it: start that one.");
+                            + ". It was written by another Kagami version; start that version.");
             };
         });
     }
@@ -170,7 +170,7 @@ public final class StoreRecords {
         short version = in.int16();
         if (version < 0 || version > latest) {
             throw new IllegalStateException("it has version " + version + ", this program reads " + latest
-                    + ". Another version of the program wrote it: start that one.");
+                    + ". It was written by another Kagami version; start that version.");
         }
         return version;
     }
@@ -184,7 +184,7 @@ public final class StoreRecords {
             throw new IllegalStateException("a mirror " + what + " cannot be read: " + e, e);
         }
         if (in.remaining() > 0) {
-            throw new IllegalStateException("a mirror " + what + " has " + in.remaining() + " bytes too many");
+            throw new IllegalStateException("a mirror " + what + " has " + in.remaining() + " trailing bytes");
         }
         return value;
     }

@@ -197,7 +197,7 @@ class LiveConfigsTest {
         cluster.pinSource("m", "other").toCompletableFuture().join();
         assertThat(told(MIRROR, "m", "source.cluster.id")).containsExactly("source.cluster.id=other 9 [other:9, :5]");
         assertThat(alter(MIRROR, "m", "source.cluster.id", SET, "third").errorMessage())
-                .contains("is other for good", "third");
+                .contains("is other permanently", "third");
         assertThat(alter(MIRROR, "m", "source.cluster.id", SET, "other").errorCode())
                 .isZero();
     }
@@ -211,7 +211,7 @@ class LiveConfigsTest {
         }
         AlterConfigsResourceResponse answer = alter(MIRROR, "m", "topics.exclude", APPEND, "a.*");
         assertThat(answer.errorCode()).isZero();
-        assertThat(answer.errorMessage()).contains("paused: a1, a2;", "only a stop");
+        assertThat(answer.errorMessage()).contains("paused: a1, a2;", "read-only until failover");
         assertThat(alter(MIRROR, "m", "fetch.min.bytes", SET, "2").errorMessage())
                 .as("as long as the mirror has not paused them")
                 .contains("a1");

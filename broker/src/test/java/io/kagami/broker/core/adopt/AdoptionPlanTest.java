@@ -118,13 +118,13 @@ class AdoptionPlanTest {
         ClusterState empty = state;
         state = empty.apply(1, new TopicCreated("t.x", OTHER, List.of(0), Map.of(), null, Uuid.ZERO_UUID))
                 .state();
-        refused("another topic of that name is here");
+        refused("a different topic of that name exists");
         state = empty.apply(1, new TopicCreated("t_x", OTHER, List.of(0), Map.of(), null, Uuid.ZERO_UUID))
                 .state();
         refused("collides with existing topic");
         state = empty;
         occupied = Set.of("t.x-0");
-        refused("a directory t.x-0 is in the way");
+        refused("a directory t.x-0 already exists");
     }
 
     @Test
@@ -138,7 +138,7 @@ class AdoptionPlanTest {
     void aReplicaThatWasNotInSyncIsRefusedAndTheLeadersIsTakenOfSeveral() {
         topic("t", ID, Map.of(), of(7, 2, 2, 3));
         log("t", 0, ID, 1);
-        refused("partition 0 of broker 1 was not in sync; broker 2 or 3 has all of it");
+        refused("partition 0 of broker 1 was not in sync; broker 2 or 3 has a complete replica");
         log("t", 0, ID, 3);
         log("t", 0, ID, 2);
         assertThat(only().verdict()).isEqualTo(Verdict.ADOPT);
@@ -155,7 +155,7 @@ class AdoptionPlanTest {
         topic("t", ID, Map.of(), of(7, 1, 1));
         logs.clear();
         log("t", 0, Uuid.ZERO_UUID, 1);
-        refused("does not say which topic id");
+        refused("has no topic id");
         logs.clear();
         logs.add(new SourceLog("/d1/t-0", "t", 0, ID, 1, 1, 1, 1, 1, 1, "cannot be read: no"));
         refused("partition 0 cannot be read: no");
@@ -186,11 +186,11 @@ class AdoptionPlanTest {
                                         + ", which was deleted"),
                         org.assertj.core.groups.Tuple.tuple(
                                 "lost-0",
-                                "stray: the metadata knows no such topic, and no record of it says that the one with id "
+                                "stray: the topic is not in the metadata, and no metadata record shows that the topic with id "
                                         + new Uuid(7, 7) + " was deleted"),
                         org.assertj.core.groups.Tuple.tuple(
                                 "t-4",
-                                "stray: the topic of that name has another id in the metadata, and no record of it says that the one with id "
+                                "stray: the topic of that name has another id in the metadata, and no metadata record shows that the topic with id "
                                         + new Uuid(7, 7) + " was deleted"),
                         org.assertj.core.groups.Tuple.tuple("x-0.1-delete", "it was being deleted"));
     }

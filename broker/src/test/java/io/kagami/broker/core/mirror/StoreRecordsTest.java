@@ -74,7 +74,7 @@ class StoreRecordsTest {
         assertThatThrownBy(() -> StoreRecords.position(value)).hasMessageContaining("version 4");
         byte[] key = StoreRecords.key(new StoreKey.OfPosition("c", Uuid.ZERO_UUID, 1));
         assertThatThrownBy(() -> StoreRecords.key(Arrays.copyOf(key, key.length + 2)))
-                .hasMessageContaining("too many");
+                .hasMessageContaining("trailing bytes");
     }
 
     @Test
