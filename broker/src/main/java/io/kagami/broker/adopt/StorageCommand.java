@@ -2,8 +2,8 @@ package io.kagami.broker.adopt;
 
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.ConfigFault;
-import io.kagami.broker.api.TopicConfigs;
 import io.kagami.broker.cluster.ClusterReader;
+import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.core.adopt.AdoptionPlan;
 import io.kagami.broker.core.adopt.AdoptionPlan.Row;
 import io.kagami.broker.core.adopt.AdoptionPlan.Verdict;
@@ -17,15 +17,11 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -38,22 +34,17 @@ public final class StorageCommand {
     static final int FAILED = 1;
     static final int USAGE = 2;
 
-    private static final Set<String> FILES = Set.of("--config", "--old-config", "--metadata");
     private static final String HELP =
             "usage: kagami storage adopt DIR... --config FILE [--old-config FILE] [--metadata DIR] [--move] [--yes]\n"
                     + "Try 'kagami storage adopt --help'.";
 
-    /** What the command line says. */
-    private record Options(
-            List<Path> directories, Path config, Path oldConfig, Path metadata, boolean move, boolean yes) {}
-
     private final PrintStream out;
-    private final Options options;
+    private final AdoptArguments options;
     private final BrokerConfig config;
     private final Path target;
     private final List<String> notes = new ArrayList<>();
 
-    private StorageCommand(PrintStream out, Options options, BrokerConfig config) {
+    private StorageCommand(PrintStream out, AdoptArguments options, BrokerConfig config) {
         this.out = out;
         this.options = options;
         this.config = config;
@@ -68,9 +59,9 @@ public final class StorageCommand {
     }
 
     static int run(String[] args, PrintStream out, PrintStream err) {
-        Options options;
+        AdoptArguments options;
         try {
-            options = parse(args);
+            options = AdoptArguments.parse(args);
         } catch (IllegalArgumentException e) {
             err.println("kagami storage: " + e.getMessage() + "\n" + HELP);
             return USAGE;
@@ -87,44 +78,6 @@ public final class StorageCommand {
         return FAILED;
     }
 
-    private static Options parse(String[] args) {
-        Deque<String> rest = new ArrayDeque<>(List.of(args));
-        if (!"adopt".equals(rest.poll())) {
-            throw new IllegalArgumentException("the one thing it can do is 'adopt'");
-        }
-        List<Path> directories = new ArrayList<>();
-        Map<String, Path> files = new HashMap<>();
-        Set<String> flags = new HashSet<>();
-        while (!rest.isEmpty()) {
-            String arg = rest.remove();
-            String[] option = arg.split("=", 2);
-            if (FILES.contains(option[0])) {
-                String value = option.length == 2 ? option[1] : rest.poll();
-                if (value == null || value.isEmpty()) {
-                    throw new IllegalArgumentException(option[0] + " requires a value");
-                }
-                files.put(option[0], Path.of(value));
-            } else if (arg.equals("--move") || arg.equals("--yes")) {
-                flags.add(arg);
-            } else if (arg.startsWith("-")) {
-                throw new IllegalArgumentException("unknown option " + arg);
-            } else {
-                directories.add(Path.of(arg));
-            }
-        }
-        if (directories.isEmpty() || !files.containsKey("--config")) {
-            throw new IllegalArgumentException(
-                    directories.isEmpty() ? "name a directory to adopt" : "--config FILE is needed");
-        }
-        return new Options(
-                List.copyOf(directories),
-                files.get("--config"),
-                files.get("--old-config"),
-                files.get("--metadata"),
-                flags.contains("--move"),
-                flags.contains("--yes"));
-    }
-
     private int run(DirectoryLocks locks) throws IOException {
         locks.take(target);
         Optional<Journal> unfinished = Adoption.pending(target);
@@ -134,10 +87,10 @@ public final class StorageCommand {
         Source source = SourceReader.read(options.directories(), options.metadata(), locks);
         boolean inPlace = source.directories().contains(target);
         if (inPlace && source.kind().equals("Kagami")) {
-            throw new AdoptionFailed(target + " is the data directory of this very Kagami");
+            throw new AdoptionFailed(target + " is already this broker's log directory");
         }
         Way way = options.move() || inPlace ? Way.MOVE : Way.COPY;
-        AdoptionPlan plan = AdoptionPlan.make(source.catalog(), source.logs(), inherited(source), new Here());
+        AdoptionPlan plan = AdoptionPlan.make(source.catalog(), source.logs(), inherited(source), new Destination());
         print(source, plan, way);
         if (plan.empty()) {
             out.println("There is nothing to adopt.");
@@ -145,7 +98,7 @@ public final class StorageCommand {
         }
         checkDisk(plan, way);
         if (!options.yes()) {
-            out.println("Nothing has been changed. To do it, run the command again with --yes.");
+            out.println("Nothing has been changed. To apply this plan, run the command again with --yes.");
             return OK;
         }
         Journal journal = new Journal(
@@ -159,24 +112,25 @@ public final class StorageCommand {
         locks.take(target);
         adoption.begin(journal);
         adoption.finish(journal);
-        out.println("Adopted. Start the server on it: kagami server --config " + options.config());
+        out.println("Adopted. Start the broker with: kagami server --config " + options.config());
         return OK;
     }
 
     private Map<String, String> inherited(Source source) {
         Map<String, String> old = new HashMap<>();
         if (options.oldConfig() == null) {
-            notes.add("Defaults of topics that are set in that broker's own configuration file (log.retention.*,"
-                    + " log.cleanup.policy, log.segment.bytes, ...) are not in its directories. Where they differ from those of "
+            notes.add("Topic defaults in the source broker's server.properties (log.retention.*, log.cleanup.policy,"
+                    + " ...) are not stored in its log directories. If they differ from those in "
                     + options.config()
-                    + ", name that file with --old-config; retention might delete too much else.");
+                    + ", pass that file with --old-config. Otherwise retention may delete data that the source kept.");
         } else {
             old.putAll(OldDefaults.read(options.oldConfig()));
         }
         old.putAll(source.catalog().brokerConfigs());
         Map<String, String> inherited = OldDefaults.differing(old, config.topicDefaults());
         if (!inherited.isEmpty()) {
-            notes.add("Topics that do not set it themselves keep, as configs of their own, " + inherited + ".");
+            notes.add(
+                    "These source broker defaults become overrides on topics that do not set them: " + inherited + ".");
         }
         return inherited;
     }
@@ -187,17 +141,16 @@ public final class StorageCommand {
                 .toList();
         if (!journal.sources().equals(named)) {
             throw new AdoptionFailed("an adoption of " + String.join(" ", journal.sources()) + " into " + target
-                    + " was begun and is not finished: name the same directories to go on with it");
+                    + " is incomplete: specify the same directories to resume it");
         }
-        out.println(
-                "An adoption was begun here and not finished: " + journal.logs().size() + " partitions.");
+        out.println("Found an incomplete adoption: " + journal.logs().size() + " partitions.");
         if (!options.yes()) {
-            out.println("Nothing has been changed. To go on with it, run the command again with --yes.");
+            out.println("Nothing has been changed. To resume it, run the command again with --yes.");
             return OK;
         }
         options.directories().forEach(locks::take);
         adoption(out::println).finish(journal);
-        out.println("Adopted. Start the server on it: kagami server --config " + options.config());
+        out.println("Adopted. Start the broker with: kagami server --config " + options.config());
         return OK;
     }
 
@@ -224,7 +177,7 @@ public final class StorageCommand {
             long free = Files.getFileStore(existing).getUsableSpace();
             if (needed > free) {
                 throw new AdoptionFailed("the copy needs " + needed + " bytes, and " + existing + " has " + free
-                        + " left. Make room, or take the files themselves with --move");
+                        + " free. Free disk space, or use --move");
             }
             return;
         }
@@ -250,9 +203,7 @@ public final class StorageCommand {
     private void print(Source source, AdoptionPlan plan, Way way) {
         boolean inPlace = source.directories().contains(target);
         out.println(source.kind() + ", cluster " + source.catalog().clusterId() + ", "
-                + (source.clean()
-                        ? "stopped cleanly"
-                        : "not stopped cleanly: the ends of the logs are checked at the start, as that broker would"));
+                + (source.clean() ? "stopped cleanly" : "not stopped cleanly: log recovery will run at startup"));
         String how = way == Way.COPY ? "are copied to " : inPlace ? "stay in " : "are moved to ";
         out.println("Adopted files " + how + target + ".");
         List<String[]> lines = new ArrayList<>();
@@ -276,16 +227,16 @@ public final class StorageCommand {
         lines.forEach(line -> out.println(String.format(format, (Object[]) line).stripTrailing()));
         notes.addAll(plan.notes());
         String theirs = source.catalog().clusterId();
-        String here = new Here().state().clusterId();
+        String here = new Destination().state().clusterId();
         String ours = here != null ? here : config.clusterId();
         if (!theirs.equals(ours)) {
-            notes.add("This Kagami " + (ours == null ? "gets a cluster id of its own" : "is the cluster " + ours)
+            notes.add("This broker " + (ours == null ? "will generate a new cluster id" : "has the cluster id " + ours)
                     + ", not "
                     + theirs
-                    + ". A mirror between it and a cluster that mirrored from the old one finds no common position"
-                    + " then, and copies everything anew."
+                    + ". A mirror between it and a cluster that mirrored the old one will find no common offset and"
+                    + " replicate everything again."
                     + (here == null
-                            ? " To take the old cluster's place, set cluster.id=" + theirs + " in " + options.config()
+                            ? " To replace the old cluster, set cluster.id=" + theirs + " in " + options.config()
                                     + " before you adopt."
                             : ""));
         }
@@ -302,7 +253,7 @@ public final class StorageCommand {
     }
 
     /** This Kagami, as it is before the adoption. */
-    private final class Here implements AdoptionPlan.Target {
+    private final class Destination implements AdoptionPlan.Target {
         private final ClusterState state = ClusterReader.read(config.metadataDir());
 
         @Override
