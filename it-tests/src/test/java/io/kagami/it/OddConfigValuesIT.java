@@ -2,7 +2,7 @@ package io.kagami.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.api.ChangeableConfigs;
+import io.kagami.broker.config.KafkaDynamicConfigs;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorResource;
@@ -130,8 +130,8 @@ class OddConfigValuesIT {
     void dynamicBrokerKeys() throws IOException {
         Map<String, String> keys = changeableKeys(BROKER, "1");
         // DescribeConfigs lists Kafka's other dynamic keys only once they are set.
-        ChangeableConfigs.kafkaNames().stream()
-                .filter(key -> ChangeableConfigs.problem(key, "x,x").isPresent())
+        KafkaDynamicConfigs.kafkaNames().stream()
+                .filter(key -> KafkaDynamicConfigs.problem(key, "x,x").isPresent())
                 .forEach(key -> keys.putIfAbsent(key, null));
         assertThat(createTopic("defaults", Map.of())).isTrue();
         tryAll(
