@@ -36,9 +36,9 @@ class ConfigurationFileTest {
 
     /** The shell does not know the broker; its table of keys is looked at from outside. */
     private static Map<String, String> defaults() throws ReflectiveOperationException {
-        Class<?> table = Class.forName("io.kagami.broker.ConfigKey");
+        Class<?> table = Class.forName("io.kagami.broker.config.BrokerKey");
         Method key = table.getDeclaredMethod("key");
-        Method fallback = table.getDeclaredMethod("fallback");
+        Method fallback = table.getDeclaredMethod("defaultValue");
         key.setAccessible(true);
         fallback.setAccessible(true);
         Map<String, String> defaults = new HashMap<>();

@@ -9,7 +9,6 @@ import static io.kagami.broker.config.ValueRule.longs;
 import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.config.ConfigDef;
-import org.apache.kafka.common.config.ConfigDef.Type;
 import org.apache.kafka.common.config.ConfigException;
 
 /** The definition of each broker config. Validation, DescribeConfigs and docs/configuration.md derive from it. */
@@ -19,25 +18,25 @@ enum BrokerKey {
     CLUSTER_ID(
             "cluster.id",
             "",
-            any(Type.STRING),
+            any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
             "Cluster ID. If unset, one is generated at the first start."),
     LISTENERS(
             "listeners",
             "PLAINTEXT://127.0.0.1:9092",
-            any(Type.LIST),
+            any(ConfigDef.Type.LIST),
             Update.READ_ONLY,
             "Listeners to bind, as comma-separated NAME://host:port. Port 0 selects a free port."),
     ADVERTISED_LISTENERS(
             "advertised.listeners",
             "",
-            any(Type.LIST),
+            any(ConfigDef.Type.LIST),
             Update.READ_ONLY,
             "Addresses returned to clients in metadata. Defaults to listeners."),
     SECURITY_MAP(
             "listener.security.protocol.map",
             "",
-            any(Type.STRING),
+            any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
             "Maps custom listener names to a security protocol, as NAME:PLAINTEXT."),
     ALLOW_PLAINTEXT(
@@ -49,14 +48,14 @@ enum BrokerKey {
     LOG_DIRS(
             "log.dirs",
             "",
-            any(Type.LIST),
+            any(ConfigDef.Type.LIST),
             Update.READ_ONLY,
             "Log directories, comma-separated, ideally one per disk. Required unless log.dir is set."),
-    LOG_DIR("log.dir", "", any(Type.LIST), Update.READ_ONLY, "Log directory, used if log.dirs is unset."),
+    LOG_DIR("log.dir", "", any(ConfigDef.Type.LIST), Update.READ_ONLY, "Log directory, used if log.dirs is unset."),
     METADATA_LOG_DIR(
             "metadata.log.dir",
             "",
-            any(Type.STRING),
+            any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
             "Directory of the metadata log. Defaults to cluster_metadata in the first log directory."),
     RECOVERY_THREADS(
@@ -125,13 +124,13 @@ enum BrokerKey {
     RETENTION_MINUTES(
             "log.retention.minutes",
             "",
-            any(Type.INT),
+            any(ConfigDef.Type.INT),
             Update.READ_ONLY,
             "Default retention time in minutes. Overrides log.retention.hours."),
     RETENTION_MS(
             "log.retention.ms",
             "",
-            any(Type.LONG),
+            any(ConfigDef.Type.LONG),
             Update.DYNAMIC,
             "Default retention time in milliseconds. Overrides log.retention.minutes and log.retention.hours."),
     RETENTION_BYTES(TopicKey.RETENTION_BYTES, longs(-1)),
@@ -302,13 +301,13 @@ enum BrokerKey {
     CONSUMER_ASSIGNORS(
             "group.consumer.assignors",
             "uniform,range",
-            any(Type.LIST),
+            any(ConfigDef.Type.LIST),
             Update.READ_ONLY,
             "Server-side assignors that members may request. The first is the default."),
     CONSUMER_MIGRATION(
             "group.consumer.migration.policy",
             "bidirectional",
-            any(Type.STRING),
+            any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
             "Allowed online migration between the classic and consumer protocols: bidirectional, upgrade, downgrade or disabled."),
     OFFSET_METADATA(
@@ -338,7 +337,7 @@ enum BrokerKey {
     METRICS_LISTENER(
             "metrics.listener",
             "http://127.0.0.1:9464",
-            any(Type.STRING),
+            any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
             "HTTP address of /metrics and /health. An empty value disables them; port 0 selects a free port."),
     NETWORK_THREADS(
@@ -368,7 +367,7 @@ enum BrokerKey {
     MAX_CONNECTIONS_OVERRIDES(
             "max.connections.per.ip.overrides",
             "",
-            any(Type.STRING),
+            any(ConfigDef.Type.STRING),
             Update.DYNAMIC,
             "Per-host connection limits, as comma-separated host:count."),
     MAX_CONNECTION_RATE(
@@ -386,7 +385,7 @@ enum BrokerKey {
     IGNORED_CHANGES(
             "config.changes.ignored",
             "",
-            any(Type.STRING),
+            any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
             "Keys whose dynamic values are ignored, comma-separated. Use it to recover from a dynamic config that locks clients out."),
     MIRROR_REFRESH(
@@ -440,43 +439,43 @@ enum BrokerKey {
     MIRROR_SOURCE_HOSTS(
             "mirror.source.allowed.hosts",
             "",
-            any(Type.STRING),
+            any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
             "Hosts that a source may advertise as its brokers, such as *.example.com. If unset, any valid broker address is allowed."),
     MIRROR_KEY_FILE(
             "mirror.secrets.key.file",
             "",
-            any(Type.STRING),
+            any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
             "File with the key that encrypts mirror credentials. Defaults to mirror-secrets.key in the metadata log directory."),
     MIRROR_PATHS(
             "mirror.allowed.paths",
             "",
-            any(Type.LIST),
+            any(ConfigDef.Type.LIST),
             Update.READ_ONLY,
             "Files and directories on the broker that a mirror config may reference."),
     MIRROR_URLS(
             "mirror.sasl.allowed.urls",
             "",
-            any(Type.LIST),
+            any(ConfigDef.Type.LIST),
             Update.READ_ONLY,
             "OAuth token endpoints that a mirror config may use."),
     MIRROR_CLASSES(
             "mirror.sasl.allowed.classes",
             "",
-            any(Type.LIST),
+            any(ConfigDef.Type.LIST),
             Update.READ_ONLY,
             "Login modules and callback handlers allowed in addition to Kafka's for PLAIN, SCRAM and OAUTHBEARER."),
     MIRROR_JAAS_OPTIONS(
             "mirror.sasl.allowed.jaas.options",
             "",
-            any(Type.LIST),
+            any(ConfigDef.Type.LIST),
             Update.READ_ONLY,
             "JAAS options allowed for plug-in login modules."),
     MIRROR_PLUGINS(
             "mirror.sasl.plugin.path",
             "",
-            any(Type.LIST),
+            any(ConfigDef.Type.LIST),
             Update.READ_ONLY,
             "JAR files, or directories of them, that contain SASL plug-ins."),
     MIRROR_STATE_PARTITIONS(

@@ -1,5 +1,6 @@
 package io.kagami.broker.config;
 
+import org.apache.kafka.common.config.ConfigDef;
 import static io.kagami.broker.config.ValueRule.any;
 import static io.kagami.broker.config.ValueRule.bool;
 import static io.kagami.broker.config.ValueRule.cleanupPolicy;
@@ -13,7 +14,6 @@ import static io.kagami.broker.config.ValueRule.throttledReplicas;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.mirror.core.ConfigRules;
 import io.kagami.mirror.core.RetentionRules;
-import org.apache.kafka.common.config.ConfigDef.Type;
 
 /** The definition of each topic config: name, broker-level synonym, default, valid values and description. */
 @SuppressWarnings("ImmutableEnumChecker") // ValueRule is deeply immutable
@@ -53,7 +53,7 @@ enum TopicKey {
             "retention.bytes",
             "log.retention.bytes",
             "-1",
-            any(Type.LONG),
+            any(ConfigDef.Type.LONG),
             "Partition size above which old segments are deleted, or -1 for no limit."),
     RETENTION_MS(
             "retention.ms",
@@ -220,7 +220,7 @@ enum TopicKey {
             RetentionRules.PLACEHOLDERS,
             null,
             null,
-            any(Type.STRING),
+            any(ConfigDef.Type.STRING),
             "Set by a mirror: the overrides that substitute for unreadable source configs."),
     MIRROR_START_HELD(
             RetentionRules.START_HELD,

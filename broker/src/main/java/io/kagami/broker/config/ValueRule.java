@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.apache.kafka.common.config.ConfigDef;
-import org.apache.kafka.common.config.ConfigDef.Type;
 import org.apache.kafka.common.config.ConfigDef.Validator;
 import org.apache.kafka.common.config.ConfigException;
 
@@ -15,18 +14,18 @@ import org.apache.kafka.common.config.ConfigException;
  * @param choices the valid values of an enumerated key, otherwise empty
  * @param validator checks a parsed topic config value and reports errors in Kafka's wording
  */
-record ValueRule(Type type, Number min, Number max, List<String> choices, Validator validator) {
+record ValueRule(ConfigDef.Type type, Number min, Number max, List<String> choices, Validator validator) {
     /** Leaves validation of the server file's value to the code that reads the key. */
-    static ValueRule any(Type type) {
+    static ValueRule any(ConfigDef.Type type) {
         return new ValueRule(type, null, null, List.of(), (name, value) -> {});
     }
 
     static ValueRule bool() {
-        return new ValueRule(Type.BOOLEAN, null, null, List.of("true", "false"), (name, value) -> {});
+        return new ValueRule(ConfigDef.Type.BOOLEAN, null, null, List.of("true", "false"), (name, value) -> {});
     }
 
     static ValueRule oneOf(String... choices) {
-        return new ValueRule(Type.STRING, null, null, List.of(choices), ConfigDef.ValidString.in(choices));
+        return new ValueRule(ConfigDef.Type.STRING, null, null, List.of(choices), ConfigDef.ValidString.in(choices));
     }
 
     static ValueRule ints(int min) {
@@ -34,7 +33,7 @@ record ValueRule(Type type, Number min, Number max, List<String> choices, Valida
     }
 
     static ValueRule ints(int min, int max) {
-        return range(Type.INT, min, max);
+        return range(ConfigDef.Type.INT, min, max);
     }
 
     static ValueRule longs(long min) {
@@ -42,20 +41,20 @@ record ValueRule(Type type, Number min, Number max, List<String> choices, Valida
     }
 
     static ValueRule longs(long min, long max) {
-        return range(Type.LONG, min, max);
+        return range(ConfigDef.Type.LONG, min, max);
     }
 
     static ValueRule doubles(Number min, Number max) {
-        return range(Type.DOUBLE, min, max);
+        return range(ConfigDef.Type.DOUBLE, min, max);
     }
 
-    private static ValueRule range(Type type, Number min, Number max) {
+    private static ValueRule range(ConfigDef.Type type, Number min, Number max) {
         return new ValueRule(type, min, max, List.of(), ConfigDef.Range.between(min, max));
     }
 
     static ValueRule cleanupPolicy() {
         return new ValueRule(
-                Type.LIST,
+                ConfigDef.Type.LIST,
                 null,
                 null,
                 List.of("delete", "compact", "compact,delete", "delete,compact"),
@@ -64,7 +63,7 @@ record ValueRule(Type type, Number min, Number max, List<String> choices, Valida
 
     static ValueRule gzipLevel() {
         List<String> levels = List.of("-1", "1", "2", "3", "4", "5", "6", "7", "8", "9");
-        return new ValueRule(Type.INT, null, null, levels, (name, value) -> {
+        return new ValueRule(ConfigDef.Type.INT, null, null, levels, (name, value) -> {
             if (!levels.contains(value.toString())) {
                 throw new ConfigException(name, value, "Value must be between 1 and 9 or equal to -1");
             }
@@ -72,7 +71,7 @@ record ValueRule(Type type, Number min, Number max, List<String> choices, Valida
     }
 
     static ValueRule throttledReplicas() {
-        return new ValueRule(Type.LIST, null, null, List.of(), (name, value) -> {
+        return new ValueRule(ConfigDef.Type.LIST, null, null, List.of(), (name, value) -> {
             List<?> replicas = (List<?>) value;
             boolean all = replicas.equals(List.of("*"));
             boolean pairs = replicas.stream().allMatch(r -> r.toString().matches("\\d+:\\d+"));
@@ -88,16 +87,16 @@ record ValueRule(Type type, Number min, Number max, List<String> choices, Valida
 
     /** Accepts Kafka's spellings: booleans in any case, and spaces in enumerated lists. */
     String normalize(String value) {
-        if (type == Type.BOOLEAN) {
+        if (type == ConfigDef.Type.BOOLEAN) {
             return value.toLowerCase(Locale.ROOT);
         }
-        return type == Type.LIST && !choices.isEmpty() ? String.join(",", split(value)) : value;
+        return type == ConfigDef.Type.LIST && !choices.isEmpty() ? String.join(",", split(value)) : value;
     }
 
     /** The requirement that a normalized value of the server file violates, or null if it is valid. */
     String violation(String value) {
         if (!choices.isEmpty()) {
-            boolean valid = choices.contains(value) || (type == Type.LIST && value.isEmpty());
+            boolean valid = choices.contains(value) || (type == ConfigDef.Type.LIST && value.isEmpty());
             return valid ? null : "must be one of " + String.join("; ", choices);
         }
         if (min == null) {
@@ -106,13 +105,13 @@ record ValueRule(Type type, Number min, Number max, List<String> choices, Valida
         try {
             return inRange(value) ? null : "must be between " + min + " and " + max;
         } catch (NumberFormatException e) {
-            return (type == Type.DOUBLE ? "must be a number" : "must be an integer") + " between " + min + " and "
+            return (type == ConfigDef.Type.DOUBLE ? "must be a number" : "must be an integer") + " between " + min + " and "
                     + max;
         }
     }
 
     private boolean inRange(String value) {
-        if (type == Type.DOUBLE) {
+        if (type == ConfigDef.Type.DOUBLE) {
             double number = Double.parseDouble(value);
             return number >= min.doubleValue() && number <= max.doubleValue();
         }
