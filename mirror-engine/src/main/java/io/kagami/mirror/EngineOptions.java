@@ -46,8 +46,10 @@ public record EngineOptions(
     public EngineOptions {
         require(bytesPerSecond >= 1, "mirror.replication.throttled.rate must be positive");
         require(refreshIntervalMs >= 100, "mirror.metadata.refresh.interval.ms must be at least 100");
-        require(fetchersPerBroker >= 1 && fetchersPerBroker <= 64, "mirror.num.replica.fetchers must lie in 1..64");
-        require(inFlightBytesMax >= 1024 * 1024, "the budget of bytes in flight must be at least 1 MiB");
+        require(
+                fetchersPerBroker >= 1 && fetchersPerBroker <= 64,
+                "mirror.num.replica.fetchers must be between 1 and 64");
+        require(inFlightBytesMax >= 1024 * 1024, "the limit on in-flight fetch bytes must be at least 1 MiB");
         require(frameBytesMax >= 1024 * 1024, "mirror.fetch.hard.max.bytes must be at least 1 MiB");
     }
 

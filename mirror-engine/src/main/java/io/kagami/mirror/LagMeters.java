@@ -92,7 +92,7 @@ public final class LagMeters {
                     name -> gauge(
                             "topic.lag",
                             tags.and("topic", name),
-                            "as kagami_mirror_lag, for one topic",
+                            "same as kagami_mirror_lag, for one topic",
                             () -> snapshot.topics().getOrDefault(name, Lag.NONE).gauge()));
         });
         for (String label : List.copyOf(topicMeters.keySet())) {

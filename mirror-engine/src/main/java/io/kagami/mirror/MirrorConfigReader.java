@@ -120,7 +120,7 @@ final class MirrorConfigReader {
             if (number >= min && number <= max) {
                 return (int) number;
             }
-            problem(key, "must lie in " + min + ".." + max + ", not " + number);
+            problem(key, "must be between " + min + " and " + max + ", not " + number);
         } catch (NumberFormatException e) {
             problem(key, "must be a whole number, not \"" + text(key) + "\"");
         }

@@ -17,69 +17,82 @@ public enum MirrorKey {
             "bootstrap.servers",
             "",
             ConfigDef.Type.LIST,
-            "brokers of the source, HOST:PORT, separated by commas; needed"),
+            "Comma-separated HOST:PORT addresses of source brokers. Required."),
     SOURCE_CLUSTER_ID(
             "source.cluster.id",
             "",
             ConfigDef.Type.STRING,
-            "the only cluster that is mirrored from; filled in with the id of the one that answers first"),
+            "The cluster ID that the source must have. If unset, it is pinned to the first cluster that responds."),
     SECURITY_PROTOCOL(
             "security.protocol",
             "PLAINTEXT",
             ConfigDef.Type.STRING,
-            "PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL; Kafka's ssl.* and sasl.* client keys apply"),
+            "PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. Kafka's ssl.* and sasl.* client keys apply."),
     REQUEST_TIMEOUT(
-            "request.timeout.ms", "30000", ConfigDef.Type.INT, "a request without an answer is given up after this"),
+            "request.timeout.ms", "30000", ConfigDef.Type.INT, "Maximum time to wait for a response from the source."),
     SOCKET_TIMEOUT(
             "socket.timeout.ms",
             "",
             ConfigDef.Type.INT,
-            "replaces request.timeout.ms for Fetch requests; empty = request.timeout.ms"),
+            "Timeout for Fetch requests. If empty, request.timeout.ms applies."),
     SETUP_TIMEOUT(
             "socket.connection.setup.timeout.ms",
             "10000",
             ConfigDef.Type.LONG,
-            "time limit for opening a connection, including DNS, TLS and SASL"),
+            "Timeout for opening a connection, including DNS, TLS and SASL."),
     IDLE(
             "connections.max.idle.ms",
             "600000",
             ConfigDef.Type.LONG,
-            "a connection to the source that is not used for so long is closed; -1 = never"),
+            "Idle connections to the source are closed after this time. -1 keeps them open."),
     RECEIVE_BUFFER(
             "socket.receive.buffer.bytes",
             "-1",
             ConfigDef.Type.INT,
-            "receive buffer of a connection; -1 = the system decides"),
-    FETCH_WAIT("fetch.wait.max.ms", "1000", ConfigDef.Type.INT, "how long the source may wait for fetch.min.bytes"),
-    FETCH_MIN("fetch.min.bytes", "1", ConfigDef.Type.INT, "bytes that are worth an answer"),
-    FETCH_RESPONSE("fetch.response.max.bytes", "10485760", ConfigDef.Type.INT, "most bytes of one answer"),
+            "Socket receive buffer size. -1 uses the operating system default."),
+    FETCH_WAIT(
+            "fetch.wait.max.ms",
+            "1000",
+            ConfigDef.Type.INT,
+            "Maximum time that the source waits for fetch.min.bytes before it responds."),
+    FETCH_MIN(
+            "fetch.min.bytes",
+            "1",
+            ConfigDef.Type.INT,
+            "Minimum bytes that the source accumulates for a fetch response."),
+    FETCH_RESPONSE("fetch.response.max.bytes", "10485760", ConfigDef.Type.INT, "Maximum size of a fetch response."),
     FETCH_PARTITION(
             "fetch.max.bytes",
             "1048576",
             ConfigDef.Type.INT,
-            "most bytes of one partition in it; a larger first batch still passes"),
-    FETCH_BACKOFF("fetch.backoff.ms", "1000", ConfigDef.Type.INT, "wait after the source has refused a fetch"),
+            "Maximum bytes per partition in a fetch response. A larger first batch is still returned."),
+    FETCH_BACKOFF(
+            "fetch.backoff.ms",
+            "1000",
+            ConfigDef.Type.INT,
+            "Time to wait before retrying a fetch that the source rejected."),
     THROTTLE_RATE(
             "throttle.rate",
             "",
             ConfigDef.Type.LONG,
-            "bytes per second over all connections of the mirror; empty = no limit"),
+            "Maximum bytes per second across all connections of the mirror. If empty, there is no limit."),
     TOPICS_INCLUDE(
             "topics.include",
             "",
             ConfigDef.Type.LIST,
-            "patterns (RE2) of topics that start by themselves, also those that were deleted here; not set = only those"
-                    + " that are started by name"),
+            "Regular expressions (RE2) for topics to mirror automatically, including topics deleted "
+                    + "on the destination. If empty, topics must be started explicitly."),
     TOPICS_EXCLUDE(
             "topics.exclude",
             "__.*",
             ConfigDef.Type.LIST,
-            "patterns of topics that are never mirrored; one that runs when it begins to match is paused"),
+            "Regular expressions for topics that are never mirrored. An active "
+                    + "mirror topic that begins to match is paused."),
     PRIORITY_TOPICS(
             "priority.topics",
             "",
             ConfigDef.Type.LIST,
-            "patterns of topics that catch up first: while one of them is behind, no other is fetched"),
+            "Regular expressions for topics that catch up first. While one of them lags, other topics are not fetched."),
     PROPERTIES_EXCLUDE(
             "topic.properties.exclude",
             "follower.replication.throttled.replicas,leader.replication.throttled.replicas,"
@@ -87,36 +100,45 @@ public enum MirrorKey {
                     + "min.insync.replicas,mirror.replication.throttled.replicas,"
                     + "mirror.unclean.leader.election.enable,mirror.support.unclean.leader.election",
             ConfigDef.Type.LIST,
-            "names or patterns of topic configs that are not synced and can be set on the destination"),
+            "Names or regular expressions for topic configs that are not synced and can be set on the destination."),
     CONFIG_DESTRUCTIVE(
             "config.sync.destructive",
             "hold",
             ConfigDef.Type.STRING,
-            "hold = settings of the source that may remove records here wait for --recover --accept-config; apply"),
+            "Handling of source config changes that may delete destination records: hold waits for "
+                    + "--recover --accept-config; apply syncs them without confirmation."),
     RETENTION_GAP(
             "retention.gap.policy",
             "continue",
             ConfigDef.Type.STRING,
-            "when the source deleted records before they were copied: continue at its start, or halt"),
+            "Action when the source deletes records before they are mirrored: continue resumes"
+                    + " at the source log start offset; halt fails the partition."),
     BAD_BATCH(
             "bad.batch.policy",
             "halt",
             ConfigDef.Type.STRING,
-            "when a batch is damaged at the source: halt = the partition fails; quarantine = its bytes are kept in a file"
-                    + " and the mirror goes on after it"),
+            "Action on a corrupt source batch: halt fails the partition; "
+                    + "quarantine saves the batch to a file and skips it."),
     SALVAGE(
             "salvage",
             "true",
             ConfigDef.Type.BOOLEAN,
-            "keep the bytes of records that are cut, in files below salvage"),
+            "Whether to save truncated records to files in the salvage directory."),
     GROUPS_INCLUDE(
-            "groups.include", ".*", ConfigDef.Type.LIST, "patterns of groups whose committed offsets are taken over"),
-    GROUPS_EXCLUDE("groups.exclude", "", ConfigDef.Type.LIST, "patterns of groups that are left out"),
+            "groups.include",
+            ".*",
+            ConfigDef.Type.LIST,
+            "Regular expressions for groups whose committed offsets are synced."),
+    GROUPS_EXCLUDE(
+            "groups.exclude",
+            "",
+            ConfigDef.Type.LIST,
+            "Regular expressions for groups whose committed offsets are not synced."),
     GROUPS_INTERVAL(
             "groups.sync.interval.ms",
             "",
             ConfigDef.Type.INT,
-            "how often that is done; empty = as mirror.metadata.refresh.interval.ms of the broker");
+            "Interval between group offset syncs. If empty, the broker's mirror.metadata.refresh.interval.ms applies.");
 
     private static final Map<String, MirrorKey> BY_NAME = Collections.unmodifiableMap(Arrays.stream(values())
             .collect(Collectors.toMap(MirrorKey::key, Function.identity(), (a, b) -> a, LinkedHashMap::new)));

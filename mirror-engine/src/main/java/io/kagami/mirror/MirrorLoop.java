@@ -41,7 +41,7 @@ public final class MirrorLoop implements MirrorExecutor, AutoCloseable {
             executor.execute(guarded(turn));
         } catch (RejectedExecutionException e) {
             // only after close: nobody is left to act for
-            LOG.atDebug().addKeyValue("mirror", mirror).log("Dropped a turn of a closed mirror");
+            LOG.atDebug().addKeyValue("mirror", mirror).log("Dropped a task of a closed mirror");
         }
     }
 
@@ -100,7 +100,7 @@ public final class MirrorLoop implements MirrorExecutor, AutoCloseable {
                 turn.run();
             } catch (Throwable t) {
                 // a bug; the thread lives on for the partitions it does not concern
-                LOG.atError().addKeyValue("mirror", mirror).setCause(t).log("A turn of the mirror loop failed");
+                LOG.atError().addKeyValue("mirror", mirror).setCause(t).log("A mirror loop task failed");
             }
         };
     }

@@ -51,18 +51,18 @@ public final class MirrorMeters {
         this.tags = Tags.of("mirror", mirror);
         this.gaps = counter("kagami.mirror.retention.gaps", tags, "retention gaps that were skipped");
         this.gapRecords = counter("kagami.mirror.retention.gap.offsets", tags, "offsets lost in retention gaps");
-        this.groupOffsets = counter("kagami.mirror.group.offsets", tags, "committed offsets taken over");
+        this.groupOffsets = counter("kagami.mirror.group.offsets", tags, "committed offsets synced from the source");
         SYNCS.forEach(sync -> syncMeter(sync, executor));
         meters.add(Gauge.builder("kagami.mirror.groups", groupsFound, AtomicLong::get)
-                .description("groups of the source with offsets for topics of the mirror")
+                .description("source groups with committed offsets for the mirror's topics")
                 .tags(tags)
                 .register(registry));
         meters.add(Gauge.builder("kagami.mirror.groups.active.here", groupsActive, AtomicLong::get)
-                .description("groups left alone, because they have members here")
+                .description("groups skipped by the offset sync because they have members on the destination")
                 .tags(tags)
                 .register(registry));
         meters.add(Gauge.builder("kagami.mirror.configs.held", configsHeld, AtomicLong::get)
-                .description("changes of the source's topic configs that wait for an operator")
+                .description("source topic config changes that are held until an operator accepts them")
                 .tags(tags)
                 .register(registry));
         for (Phase phase : Phase.values()) {
@@ -78,7 +78,7 @@ public final class MirrorMeters {
                         "kagami.mirror.refresh.age.seconds",
                         refreshedAtMs,
                         at -> at.get() < 0 ? Double.NaN : (executor.elapsedMs() - at.get()) / 1000.0)
-                .description("age of the last successful refresh of the source's metadata")
+                .description("seconds since the last successful source metadata refresh")
                 .tags(tags)
                 .register(registry));
     }
@@ -138,7 +138,7 @@ public final class MirrorMeters {
                         "kagami.mirror.sync.age.seconds",
                         published,
                         at -> at.get() < 0 ? Double.NaN : (executor.elapsedMs() - at.get()) / 1000.0)
-                .description("age of the last round of a sync that did everything")
+                .description("seconds since the last fully successful sync")
                 .tags(tags.and("sync", sync))
                 .register(registry));
     }
@@ -152,7 +152,9 @@ public final class MirrorMeters {
                 .computeIfAbsent(
                         sync,
                         s -> counter(
-                                "kagami.mirror.sync.failures", tags.and("sync", s), "rounds that could not do all"))
+                                "kagami.mirror.sync.failures",
+                                tags.and("sync", s),
+                                "syncs that failed in whole or in part"))
                 .increment();
     }
 

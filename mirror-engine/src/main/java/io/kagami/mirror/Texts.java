@@ -34,7 +34,8 @@ public final class Texts {
     }
 
     public static String recreated(Uuid is, Uuid was) {
-        return "the topic was created anew at the source: its id is " + is + ", was " + was
-                + ". What is here stays; to mirror the new one, stop and delete the topic here and start it again";
+        return "the topic was recreated on the source: its ID is " + is + ", was " + was
+                + ". The destination keeps its records; to mirror the new topic, stop and "
+                + "delete the destination topic, then start it again";
     }
 }

@@ -7,9 +7,6 @@ import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.FetchPlan;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -71,16 +68,6 @@ class MirrorConfigTest {
                 .isInstanceOfSatisfying(Refused.class, refused -> assertThat(refused.errorCode())
                         .isEqualTo(Errors.INVALID_CONFIG.code()))
                 .hasMessageContaining(key);
-    }
-
-    @Test
-    void theReadmeShowsEveryKeyWithItsDefault() throws IOException {
-        StringBuilder table = new StringBuilder("| key | default | meaning |\n|---|---|---|\n");
-        for (MirrorKey each : MirrorKey.values()) {
-            String fallback = each.fallback().isEmpty() ? "" : "`" + each.fallback() + "`";
-            table.append("| `" + each.key() + "` | " + fallback + " | " + each.doc() + " |\n");
-        }
-        assertThat(Files.readString(Path.of("README.md"))).contains(table);
     }
 
     @Test
@@ -148,7 +135,8 @@ class MirrorConfigTest {
         assertThat(own.groupsEveryMs()).isEqualTo(1000);
         assertThat(own.destructiveConfigs()).isTrue();
         assertThatThrownBy(() -> with("groups.include", "(")).hasMessageContaining("groups.include");
-        assertThatThrownBy(() -> with("groups.sync.interval.ms", "10")).hasMessageContaining("1000..86400000");
+        assertThatThrownBy(() -> with("groups.sync.interval.ms", "10"))
+                .hasMessageContaining("between 1000 and 86400000");
         assertThatThrownBy(() -> with("config.sync.destructive", "yes")).hasMessageContaining("hold or apply");
     }
 

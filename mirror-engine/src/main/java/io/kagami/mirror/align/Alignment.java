@@ -41,7 +41,7 @@ public final class Alignment {
     private static final long LOCAL_WAIT_MS = 200;
     private static final long RETRY_INITIAL_MS = 100;
     private static final long RETRY_MAX_MS = 5000;
-    private static final String LOCAL_LOG = "waiting for the local log; if that lasts, see the server's log";
+    private static final String LOCAL_LOG = "waiting for the destination log; if this persists, see the server log";
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -144,8 +144,8 @@ public final class Alignment {
     }
 
     private static String rewrote(Position at, long from) {
-        return "from offset " + from + " on the source has other records in the same leader epoch "
-                + at.lastBatchEpoch() + ", as after a crash in which it lost its newest ones";
+        return "from offset " + from + " the source has different records in the same leader epoch "
+                + at.lastBatchEpoch() + ", which can happen when it loses unflushed records in a crash";
     }
 
     private void ask(Run run, int attempt) {
@@ -155,7 +155,7 @@ public final class Alignment {
         }
         Optional<Position> local = mirror.local().position(part.id());
         if (local.isEmpty() || part.fetch().isWriting()) {
-            part.owner().note(local.isEmpty() ? LOCAL_LOG : "waiting for an append in flight");
+            part.owner().note(local.isEmpty() ? LOCAL_LOG : "waiting for an in-flight append");
             mirror.executor().after(LOCAL_WAIT_MS, () -> ask(run, attempt));
         } else if (part.fetch().phase() == Phase.ULE_RECOVERY) {
             findCut(run, Long.MAX_VALUE, attempt, (at, cut) -> recover(run, at, cut.end()));
@@ -223,7 +223,7 @@ public final class Alignment {
                 part.unknownEpochs()));
         if (verdict instanceof Verdict.AskAgain undefined) {
             part.onUnknownEpochs(undefined.undefined());
-            again(run, "the source does not know epoch " + lastEpoch, attempt);
+            again(run, "the source has no end offset for leader epoch " + lastEpoch, attempt);
             return;
         }
         part.onUnknownEpochs(0);
@@ -281,7 +281,7 @@ public final class Alignment {
         if (run.why() == Why.OUT_OF_RANGE) {
             part.owner()
                     .failed(Failure.realign(
-                            "offset " + at.endOffset() + " is out of range at the source, whose log starts at "
+                            "offset " + at.endOffset() + " is out of range on the source, whose log start offset is "
                                     + part.fetch().sourceStart()));
             return;
         }
@@ -320,7 +320,7 @@ public final class Alignment {
         findCut(run, Long.MAX_VALUE, attempt, (at, found) -> {
             long cut = found.end();
             if (cut >= at.endOffset()) {
-                again(run, "the source changed its mind on epoch " + sourceEpoch, attempt);
+                again(run, "the source returned inconsistent end offsets for leader epoch " + sourceEpoch, attempt);
             } else {
                 onDiverged(run, at, cut, ended(sourceEpoch, sourceEnd));
             }
@@ -368,7 +368,7 @@ public final class Alignment {
                 then.found(at, cut);
             } else if (found instanceof Found.NoAnswer no) {
                 if (part.fetch().phase() == Phase.MIRRORING) {
-                    part.owner().failed(Failure.realign("the logs diverge; where, is not known: " + no.text()));
+                    part.owner().failed(Failure.realign("the logs diverge at an unknown offset: " + no.text()));
                 } else {
                     again(run, no.text(), attempt);
                 }
@@ -433,18 +433,19 @@ public final class Alignment {
         long from = gap ? at.startOffset() : cut;
         if (!bounded && !permitted(part, Permit.FROM_SCRATCH)) {
             part.owner()
-                    .failed(Failure.permanent("no alignment position: nothing tells how the "
-                            + (at.endOffset() - at.startOffset())
-                            + " local offsets, [" + at.startOffset() + ", " + at.endOffset()
-                            + "), stand to the source; nothing was cut. --from-scratch cuts them and copies anew"));
+                    .failed(Failure.permanent("no alignment position: the " + (at.endOffset() - at.startOffset())
+                            + " destination offsets, [" + at.startOffset() + ", " + at.endOffset()
+                            + "), have no known common history with the source; nothing was truncated. Use "
+                            + "--from-scratch to truncate them and mirror the partition again"));
         } else if (bounded
                 && from < at.endOffset()
                 && !(onlyMarks && !gap)
                 && !permitted(part, Permit.TRUNCATE_LOCAL)) {
             part.owner()
-                    .failed(Failure.permanent(
-                            (at.endOffset() - from) + " local offsets, [" + from + ", " + at.endOffset()
-                                    + "), are not at the source; nothing was cut. --truncate-local cuts them"));
+                    .failed(
+                            Failure.permanent(
+                                    (at.endOffset() - from) + " destination offsets, [" + from + ", " + at.endOffset()
+                                            + "), are not on the source; nothing was truncated. Use --truncate-local to truncate them"));
         } else if (gap && cut >= at.endOffset()) {
             planner.gap(part, run.current(), at, at.endOffset(), part.fetch().sourceStart(), () -> restarted(run));
         } else if (!bounded) {
@@ -490,7 +491,7 @@ public final class Alignment {
                     if (run.current().getAsBoolean()) {
                         run.part()
                                 .owner()
-                                .failed(Failure.realign("the local log can't be put at offset " + offset + ": "
+                                .failed(Failure.realign("the destination log cannot be reset to offset " + offset + ": "
                                         + Texts.reason(failure)));
                     }
                 });
@@ -513,10 +514,11 @@ public final class Alignment {
     private void refuse(Run run, Position at, long cut, String how) {
         run.part()
                 .owner()
-                .failed(Failure.permanent("the logs diverge: " + how + ", the local log ends at " + at.endOffset()
-                        + " in epoch " + at.lastBatchEpoch()
-                        + "; converging would cut " + (at.endOffset() - cut) + " offsets, [" + cut + ", "
-                        + at.endOffset() + "); nothing was cut, because " + ConfigRules.UNCLEAN_ELECTION
-                        + " is off. --recover --truncate-local cuts them and keeps them in salvage files"));
+                .failed(Failure.permanent("the logs diverge: " + how + "; the destination log ends at " + at.endOffset()
+                        + " in epoch " + at.lastBatchEpoch() + "; aligning them would truncate "
+                        + (at.endOffset() - cut) + " offsets, [" + cut + ", " + at.endOffset()
+                        + "); nothing was truncated because " + ConfigRules.UNCLEAN_ELECTION
+                        + " is false. Use --recover --truncate-local to truncate them; with "
+                        + "salvage=true they are saved to salvage files"));
     }
 }

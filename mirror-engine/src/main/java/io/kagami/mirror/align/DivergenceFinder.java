@@ -143,6 +143,7 @@ final class DivergenceFinder {
         mirror.onLoop(
                 mirror.local().endIfTruncated(id, common),
                 end -> then.accept(new Found.Cut(common, end, sourceStart)),
-                failure -> then.accept(new Found.NoAnswer("the local log cannot be read: " + Texts.reason(failure))));
+                failure -> then.accept(
+                        new Found.NoAnswer("the destination log cannot be read: " + Texts.reason(failure))));
     }
 }

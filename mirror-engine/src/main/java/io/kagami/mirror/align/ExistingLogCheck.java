@@ -54,7 +54,7 @@ final class ExistingLogCheck {
             MirrorPartition id = new MirrorPartition(mirror.name(), topic.name(), topic.topicId(), p);
             Optional<Position> at = mirror.local().position(id);
             if (at.isEmpty()) {
-                problems.add("the local log of partition " + p + " is not open");
+                problems.add("the destination log of partition " + p + " is not open");
                 finishedOne();
             } else if (at.get().startOffset() == at.get().endOffset()) {
                 finishedOne();
@@ -98,7 +98,7 @@ final class ExistingLogCheck {
                     permitted.add(new Range(id.partition(), from, at.endOffset(), ""));
                 }
             } else if (found instanceof Found.NoAnswer no) {
-                problems.add("partition " + id.partition() + ": the source could not be asked: " + no.text());
+                problems.add("partition " + id.partition() + ": the request to the source failed: " + no.text());
             } else {
                 problems.add("partition " + id.partition() + ": " + ((Found.Refused) found).text());
             }
@@ -128,7 +128,7 @@ final class ExistingLogCheck {
     }
 
     private void wouldCutOwn(MirrorPartition id, Position at, long from, LastPosition bound) {
-        String last = ", last mirrored position " + bound.endOffset() + " when it was stopped at "
+        String last = ", last mirrored position " + bound.endOffset() + " at the failover of "
                 + Instant.ofEpochMilli(bound.stoppedAtMs());
         wouldCut(diverged, id, at, from, last);
     }

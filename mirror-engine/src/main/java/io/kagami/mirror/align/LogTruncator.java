@@ -59,7 +59,7 @@ final class LogTruncator {
     void run(PartitionAlignment part, Plan plan, BooleanSupplier current, Runnable done, Consumer<Throwable> failed) {
         Optional<Position> local = mirror.local().position(part.id());
         if (local.isEmpty()) {
-            failed.accept(new IllegalStateException("the local log is not open"));
+            failed.accept(new IllegalStateException("the destination log is not open"));
             return;
         }
         Position at = local.get();
@@ -91,7 +91,7 @@ final class LogTruncator {
                     LOG.atWarn()
                             .addKeyValue("entry", entry)
                             .setCause(failure)
-                            .log("The loss ledger tells of a cut that was not made, and cannot be corrected");
+                            .log("Failed to correct a loss ledger entry for a truncation that did not happen");
                 }
             });
         }
@@ -138,7 +138,7 @@ final class LogTruncator {
                             .addKeyValue("partition", part.id().partition())
                             .addKeyValue("kind", plan.kind())
                             .addKeyValue("end", at.endOffset())
-                            .log("Local records were removed; the loss ledger has the details");
+                            .log("Removed records from the destination log; see the loss ledger for details");
                     awaitReplicas(part, plan.allReplicas(), current, done);
                 },
                 failure -> {
@@ -196,9 +196,9 @@ final class LogTruncator {
         }
         part.owner()
                 .note("waiting until " + (all ? "all assigned" : "the in-sync")
-                        + " replicas end where the leader's does; not yet on broker "
+                        + " replicas match the leader's log end offset; still waiting for broker "
                         + apart.stream().map(String::valueOf).collect(Collectors.joining(", "))
-                        + (all ? " (one that does not come back can be taken off the partition)" : ""));
+                        + (all ? " (if a broker is permanently lost, remove its replica from the partition)" : ""));
         mirror.executor().after(REPLICA_WAIT_MS, () -> awaitReplicas(part, all, current, done));
     }
 
@@ -218,13 +218,13 @@ final class LogTruncator {
     private void raiseEpoch(PartitionAlignment part, BooleanSupplier current, Runnable next) {
         Consumer<String> retry = reason -> {
             if (current.getAsBoolean()) {
-                part.owner().note("raising the leader epoch after a truncation failed and is being retried: " + reason);
+                part.owner().note("bumping the leader epoch after a truncation failed and is being retried: " + reason);
                 mirror.executor().after(EPOCH_RETRY_MS, next);
             }
         };
         Optional<Position> at = mirror.local().position(part.id());
         if (at.isEmpty()) {
-            retry.accept("the local log is offline; see the server log");
+            retry.accept("the destination log is offline; see the server log");
             return;
         }
         change(
@@ -276,7 +276,7 @@ final class LogTruncator {
                 from - 1,
                 mark,
                 -1,
-                "group " + group + " had committed " + from + " and was set to " + plan.rewindTo(),
+                "group " + group + " had committed " + from + " and was reset to " + plan.rewindTo(),
                 null);
     }
 
@@ -290,7 +290,7 @@ final class LogTruncator {
     private LedgerEntry entry(PartitionAlignment part, Plan plan, Position at, Optional<Salvaged> salvaged) {
         String kept = !cuts(plan, at) || salvaged.isPresent()
                 ? ""
-                : mirror.config().salvage() ? "; no bytes" : "; not salvaged";
+                : mirror.config().salvage() ? "; nothing to salvage" : "; not salvaged";
         return new LedgerEntry(
                 mirror.executor().nowMs(),
                 mirror.name(),

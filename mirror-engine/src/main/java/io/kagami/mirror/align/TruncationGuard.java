@@ -24,7 +24,7 @@ final class TruncationGuard {
     Failure anotherTopic(PartitionAlignment part) {
         return Failure.permanent(Texts.recreated(
                         source.topicId(part.id().topic()),
-                        part.fetch().sourceKey().topicId()) + "; nothing was cut");
+                        part.fetch().sourceKey().topicId()) + "; nothing was truncated");
     }
 
     /** One of the two runs, in a turn, unless {@code current} says that nobody wants it any more. */
@@ -49,15 +49,17 @@ final class TruncationGuard {
                 answer -> {
                     ClusterMetadata.Topic topic = answer.topics().get(part.id().topic());
                     if (topic == null || topic.errorCode() != 0) {
-                        refused.accept(Failure.realign("nothing was cut, because the source does not show the topic"));
+                        refused.accept(Failure.realign(
+                                "nothing was truncated because the topic is missing from the source metadata"));
                     } else if (!source.same(part.fetch().sourceKey())) {
                         refused.accept(anotherTopic(part));
                     } else {
                         unlessLooped(part, cut, refused);
                     }
                 },
-                failure -> refused.accept(Failure.realign(
-                        "nothing was cut, because the source did not answer: " + Texts.reason(failure))));
+                failure -> refused.accept(
+                        Failure.realign("nothing was truncated because the metadata request to the source failed: "
+                                + Texts.reason(failure))));
     }
 
     private void unlessLooped(PartitionAlignment part, Runnable cut, Consumer<Failure> refused) {

@@ -60,8 +60,8 @@ final class TruncationPlanner {
             Runnable then) {
         int epoch = source.leader(part.id().topic(), part.id().partition()).epoch();
         String why = kind == Kind.TRUNCATED
-                ? "cut to what is common with the source, which was in epoch " + epoch
-                : "cut to what is common with the source, to mirror from it again";
+                ? "truncated to the last offset in common with the source, which was in leader epoch " + epoch
+                : "truncated to the last offset in common with the source, to resume mirroring";
         long mark = upTo(kind == Kind.TRUNCATED ? epoch : command(part), at.endOffset());
         run(part, current, new LogTruncator.Plan(kind, cut, -1, cut, at.endOffset() - 1, mark, cut, why, all), then);
     }
@@ -78,7 +78,7 @@ final class TruncationPlanner {
                 missing - 1,
                 upTo(command(part), missing),
                 part.fetch().sourceStart(),
-                "all cut, to be copied from the source anew",
+                "truncated the whole log to mirror it again from the source",
                 false);
         run(part, current, plan, () -> {
             part.fetch().onLogEmptied();
@@ -110,8 +110,8 @@ final class TruncationPlanner {
             long firstMissing,
             long sourceStart,
             Runnable then) {
-        String text =
-                "the source deleted offsets " + firstMissing + " to " + (sourceStart - 1) + " before they were copied";
+        String text = "the source deleted offsets " + firstMissing + " to " + (sourceStart - 1)
+                + " before they were mirrored";
         if (mirror.config().haltOnRetentionGap()) {
             halt(part, current, firstMissing, sourceStart, text + "; retention.gap.policy is halt", howToGoOn());
             return;
@@ -121,7 +121,7 @@ final class TruncationPlanner {
             restart.run();
             return;
         }
-        part.owner().note(text + "; waiting for the source's topic configs before local records are deleted");
+        part.owner().note(text + "; waiting for the source's topic configs before destination records are deleted");
         retention.check(part.id().topic(), current, verdict -> {
             if (!current.getAsBoolean()) {
                 return;
@@ -145,9 +145,8 @@ final class TruncationPlanner {
     }
 
     private static String kept(Position at, RetentionCheck.Verdict verdict) {
-        return "; continuing would delete " + (at.endOffset() - at.startOffset()) + " local offsets, ["
-                + at.startOffset()
-                + ", " + at.endOffset() + "), which are kept because "
+        return "; continuing would delete " + (at.endOffset() - at.startOffset()) + " destination offsets, ["
+                + at.startOffset() + ", " + at.endOffset() + "), which are kept because "
                 + (verdict == RetentionCheck.Verdict.HELD
                         ? "a retention change is held"
                         : "the destination topic has its own retention");
@@ -172,7 +171,7 @@ final class TruncationPlanner {
                 .addKeyValue("partition", part.id().partition())
                 .addKeyValue("firstMissing", firstMissing)
                 .addKeyValue("sourceStart", sourceStart)
-                .log("Retention gap: the local log restarts at the source's start");
+                .log("Retention gap: the destination log restarts at the source log start offset");
         part.onRetentionGap(text);
         // the start is the mark: asked again after a crash, the source may have deleted more
         LogTruncator.Plan plan = new LogTruncator.Plan(
@@ -183,7 +182,7 @@ final class TruncationPlanner {
                 sourceStart - 1,
                 sourceStart,
                 -1,
-                text + "; the local log was emptied and begins at the source's start",
+                text + "; the destination log was emptied and restarts at the source log start offset",
                 false);
         run(part, current, plan, () -> {
             mirror.meters().retentionGap(sourceStart - firstMissing);
@@ -210,7 +209,7 @@ final class TruncationPlanner {
                 sourceStart - 1,
                 ~sourceStart, // another one than that of going on, which says where the bytes are
                 -1,
-                text + "; nothing was cut here",
+                text + "; nothing was truncated on the destination",
                 null);
         mirror.onLoop(
                 mirror.ledger().add(entry),
@@ -228,13 +227,14 @@ final class TruncationPlanner {
     }
 
     private String howToGoOn() {
-        return ". To go on from where the source begins now, recover the topic after kagami configs --alter --entity-type cluster-mirrors"
-                + " --entity-name " + mirror.name() + " --add-config retention.gap.policy=continue";
+        return ". To continue at the source's log start offset, run kagami configs "
+                + "--alter --entity-type cluster-mirrors --entity-name " + mirror.name()
+                + " --add-config retention.gap.policy=continue and then recover the topic";
     }
 
     private void run(PartitionAlignment part, BooleanSupplier current, LogTruncator.Plan plan, Runnable then) {
         Consumer<Throwable> broken = failure -> {
-            String text = "removing local records failed: " + Texts.reason(failure);
+            String text = "removing destination records failed: " + Texts.reason(failure);
             boolean storage = Causes.of(failure) instanceof StorageFault;
             part.owner().failed(storage ? Failure.storage(text) : Failure.realign(text));
         };

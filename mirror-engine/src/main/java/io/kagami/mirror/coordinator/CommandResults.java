@@ -68,7 +68,10 @@ final class CommandResults {
                 .toList();
         return result.errorCode() != 0 || failed.isEmpty()
                 ? result
-                : refused(result.topic(), "it is mirrored already and has failed (--recover tries again)", failed);
+                : refused(
+                        result.topic(),
+                        "the topic is already mirrored and has failed (use --recover to retry)",
+                        failed);
     }
 
     /** Reads the state epochs before a recover, to tell an earlier failure from a new one. */
@@ -117,7 +120,7 @@ final class CommandResults {
     private TopicResult finalResult(Command command, TopicResult result, List<PartitionStatus> parts) {
         List<PartitionStatus> failed = parts.stream().filter(command::hasFailed).toList();
         if (!failed.isEmpty()) {
-            return refused(result.topic(), "it has failed", failed);
+            return refused(result.topic(), "mirroring failed", failed);
         }
         Set<String> unfinished = parts.stream()
                 .filter(part -> !command.isSettled(part))

@@ -68,7 +68,7 @@ final class Descriptions {
                 .toList();
         if (!offline.isEmpty()) {
             sentences.add(
-                    "nothing is copied to logs that cannot be written here, see the server's log: " + names(offline));
+                    "not mirroring because the destination log is offline (see the server log): " + names(offline));
         }
         Map<Stall, List<PartitionStatus>> stalls = new EnumMap<>(Stall.class);
         statuses.all().forEach(part -> part.stall()

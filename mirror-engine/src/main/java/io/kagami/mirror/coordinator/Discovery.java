@@ -235,7 +235,8 @@ final class Discovery {
                             lost.topic(),
                             0,
                             stillMissing,
-                            "the topic was deleted at the source; its records stay here. --stop makes it an ordinary topic");
+                            "the topic was deleted on the source; the destination keeps its records."
+                                    + " Use --stop to make it a regular, writable topic");
                 }
             } else if (finding instanceof Finding.Recreated recreated) {
                 leaders.fail(recreated.topic(), 0, Texts.recreated(recreated.is(), recreated.was()));
@@ -250,7 +251,8 @@ final class Discovery {
                         shrunk.topic(),
                         shrunk.to(),
                         stillMissing,
-                        "the topic has " + shrunk.to() + " partitions at the source and " + shrunk.from() + " here");
+                        "the topic has " + shrunk.to() + " partitions on the source and " + shrunk.from()
+                                + " on the destination");
             } else if (finding instanceof Finding.Excluded) {
                 exclusion.pause(); // all of them at once
             } else if (finding instanceof Finding.Occupied taken) {
@@ -282,12 +284,12 @@ final class Discovery {
                         .addKeyValue("mirror", mirror.name())
                         .addKeyValue("topic", topic)
                         .addKeyValue("id", id)
-                        .log("The source's topic has an id now; another one will not be taken for it")),
+                        .log("Pinned the topic ID that the source now reports")),
                 failure -> LOG.atWarn()
                         .addKeyValue("mirror", mirror.name())
                         .addKeyValue("topics", identified.size())
                         .addKeyValue("reason", Texts.reason(failure))
-                        .log("Topic ids of the source could not be kept; the next refresh tries again"));
+                        .log("Failed to store source topic IDs; retrying at the next metadata refresh"));
     }
 
     /** Sentences on topics that are not mirrored although it looks as if they should be, bounded. */
@@ -343,10 +345,11 @@ final class Discovery {
                             .addKeyValue("mirror", mirror.name())
                             .addKeyValue("topic", grown.topic())
                             .addKeyValue("partitions", grown.to())
-                            .log("The topic grew with the source's");
+                            .log("Added partitions to match the source topic");
                 },
                 failure -> unmirrored.failed(
-                        grown.topic(), "it could not grow to " + grown.to() + " partitions: " + Texts.reason(failure)));
+                        grown.topic(),
+                        "increasing the partition count to " + grown.to() + " failed: " + Texts.reason(failure)));
     }
 
     private void onCreated(List<TopicResult> results) {
@@ -357,9 +360,9 @@ final class Discovery {
                 LOG.atInfo()
                         .addKeyValue("mirror", mirror.name())
                         .addKeyValue("topic", result.topic())
-                        .log("Discovered a topic at the source");
+                        .log("Discovered a source topic");
             } else {
-                unmirrored.failed(result.topic(), "it could not be started: " + result.errorMessage());
+                unmirrored.failed(result.topic(), "mirroring could not be started: " + result.errorMessage());
             }
         }
     }

@@ -125,7 +125,7 @@ final class DrainRun {
         }
         Consumer<Throwable> failed = failure -> refreshStatuses(() -> {
             partitions.clear();
-            names().forEach(topic -> waiting.put(topic, "the source's end is not known: " + Texts.reason(failure)));
+            names().forEach(topic -> waiting.put(topic, "the source end offset is unknown: " + Texts.reason(failure)));
             decide(List.of());
         });
         if (stop.request().hasPatterns()) {
@@ -169,7 +169,7 @@ final class DrainRun {
     private List<String> reasons(
             LocalTopic topic, ClusterMetadata.Topic onSource, Map<SourceKey, EndOffsets.End> ends, long atMs) {
         if (onSource == null || onSource.errorCode() != 0) {
-            return List.of("the source does not describe it ("
+            return List.of("the source returned no metadata for the topic ("
                     + (onSource == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.forCode(onSource.errorCode()))
                     + ")");
         }
@@ -182,7 +182,8 @@ final class DrainRun {
         for (PartitionStatus part : parts) {
             String reason = reason(
                     part,
-                    ends.getOrDefault(SourceKey.of(topic, part.id().partition()), EndOffsets.End.unknown("it is new")),
+                    ends.getOrDefault(
+                            SourceKey.of(topic, part.id().partition()), EndOffsets.End.unknown("the partition is new")),
                     atMs);
             if (reason != null) {
                 String detail = part.state() != null && part.state().errorMessage() != null
@@ -200,7 +201,7 @@ final class DrainRun {
         Drain before = Objects.requireNonNullElse(partitions.remove(part.id()), Drain.BEGIN);
         Optional<Position> local = part.log();
         if (end.error() != null) {
-            return "the source's end is not known: " + end.error();
+            return "the source end offset is unknown: " + end.error();
         }
         if (local.isEmpty()) {
             return Stall.LOG_OFFLINE.text();
@@ -253,7 +254,7 @@ final class DrainRun {
         for (String topic : topics) {
             List<String> own = problems.isEmpty() ? problems : syncs.problems(List.of(topic));
             if (!own.isEmpty()) {
-                failures.putIfAbsent(topic, "the last sync before the stop did not work: " + String.join("; ", own));
+                failures.putIfAbsent(topic, "the final sync before the stop failed: " + String.join("; ", own));
             }
             if (!failures.containsKey(topic)) {
                 synced.add(topic);

@@ -22,7 +22,7 @@ final class ExcludedTopics {
     private static final List<String> VENDOR_PATTERNS = List.of("_confluent.*", "_redpanda.*");
     private static final TopicSelector VENDOR_TOPICS = TopicSelector.of(VENDOR_PATTERNS, List.of());
     static final String VENDOR_ADVICE =
-            "named like a vendor's internal topic; to leave such topics out, set topics.exclude="
+            "named like a vendor's internal topic; to exclude such topics, set topics.exclude="
                     + TopicSelector.EXCLUDE_DEFAULT + "," + String.join(",", VENDOR_PATTERNS);
 
     private final MirrorContext mirror;
@@ -43,11 +43,13 @@ final class ExcludedTopics {
                 mirror.cluster().setDesired(mirror.name(), excluded.keySet(), Desired.PAUSED, Set.of()),
                 done -> {
                     pausing = false;
-                    excluded.forEach((topic, rule) -> LOG.atWarn()
-                            .addKeyValue("mirror", mirror.name())
-                            .addKeyValue("topic", topic)
-                            .addKeyValue("pattern", rule)
-                            .log("Paused a topic that topics.exclude matches now; only a stop makes it writable"));
+                    excluded.forEach(
+                            (topic, rule) -> LOG.atWarn()
+                                    .addKeyValue("mirror", mirror.name())
+                                    .addKeyValue("topic", topic)
+                                    .addKeyValue("pattern", rule)
+                                    .log(
+                                            "Paused a topic that now matches topics.exclude; it stays read-only until it is stopped"));
                 },
                 failure -> {
                     pausing = false; // the next refresh tries again
@@ -55,7 +57,7 @@ final class ExcludedTopics {
                             .addKeyValue("mirror", mirror.name())
                             .addKeyValue("topics", excluded.keySet())
                             .addKeyValue("reason", Texts.reason(failure))
-                            .log("Topics that topics.exclude matches now could not be paused");
+                            .log("Failed to pause topics that now match topics.exclude");
                 });
     }
 
@@ -103,7 +105,7 @@ final class ExcludedTopics {
             }
         });
         String more = paused.size() > NAMED_MAX ? " and " + (paused.size() - NAMED_MAX) + " more" : "";
-        return List.of("paused, because topics.exclude matches: " + String.join(", ", named) + more
-                + "; only a stop makes them writable");
+        return List.of("paused because topics.exclude matches: " + String.join(", ", named) + more
+                + "; these topics stay read-only until they are stopped");
     }
 }

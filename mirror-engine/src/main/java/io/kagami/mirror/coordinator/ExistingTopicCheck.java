@@ -56,8 +56,8 @@ final class ExistingTopicCheck {
             done.accept(new TopicResult(
                     topic.name(),
                     Errors.INVALID_REQUEST.code(),
-                    "it has " + here.partitions() + " partitions here and "
-                            + topic.partitions().size() + " at the source"));
+                    "the topic has " + here.partitions() + " partitions on the destination and "
+                            + topic.partitions().size() + " on the source"));
             return;
         }
         source.mirrors().positions(List.of(here.topicId()), answer -> {
@@ -85,8 +85,8 @@ final class ExistingTopicCheck {
                 .sorted(Comparator.comparingInt(Range::partition))
                 .map(Range::text)
                 .toList();
-        return offsets + " local offsets in " + all.size() + (all.size() == 1 ? " partition " : " partitions ") + what
-                + ": " + Texts.some(each);
+        return offsets + " destination offsets in " + all.size() + (all.size() == 1 ? " partition " : " partitions ")
+                + what + ": " + Texts.some(each);
     }
 
     private void decide(TruncationPreview preview) {
@@ -94,20 +94,21 @@ final class ExistingTopicCheck {
         if (!preview.diverged().isEmpty()) {
             problems.add(told(
                     preview.diverged(),
-                    "are not known to be at the source as well (what a stop itself writes counts too);"
-                            + " --truncate-local cuts them"));
+                    "are not known to exist on the source (including control records written "
+                            + "by a stop); use --truncate-local to truncate them"));
         }
         if (!preview.unrelated().isEmpty()) {
             problems.add(told(
                     preview.unrelated(),
-                    "have no alignment position: neither this cluster nor the source knows that one was mirrored from"
-                            + " the other; --from-scratch cuts all of them and copies anew"));
+                    "have no alignment position: neither cluster has a record of mirroring the topic from the "
+                            + "other; use --from-scratch to truncate all of them and mirror the topic again"));
         }
         if (!problems.isEmpty()) {
             done.accept(new TopicResult(
                     topic.name(),
                     Errors.INVALID_REQUEST.code(),
-                    "nothing was changed, because local records would be cut: " + String.join("; ", problems)));
+                    "nothing was changed because destination records would be truncated: "
+                            + String.join("; ", problems)));
             return;
         }
         adopt(preview.permitted());

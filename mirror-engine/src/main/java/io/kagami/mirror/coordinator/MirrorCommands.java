@@ -90,13 +90,13 @@ public final class MirrorCommands {
         for (LocalTopic topic : selected.topics()) {
             if (topic.desired() == Desired.STOPPED) {
                 if (words.contains(topic.name())) {
-                    results.add(TopicResults.invalidState(topic.name(), "it is stopped"));
+                    results.add(TopicResults.invalidState(topic.name(), "the topic is stopped"));
                 }
                 continue;
             }
             if (permits.contains(Permit.RECOPY) && topic.desired() == Desired.PAUSED) {
-                results.add(
-                        TopicResults.invalidState(topic.name(), "it is paused: resume it before it is copied anew"));
+                results.add(TopicResults.invalidState(
+                        topic.name(), "the topic is paused; resume it before using --recopy"));
                 continue;
             }
             toChange.add(topic.name());
@@ -104,7 +104,9 @@ public final class MirrorCommands {
             results.add(new TopicResult(
                     topic.name(),
                     Errors.NONE.code(),
-                    nothing ? "it is paused and stays as it is: resume it, then recover what has failed" : null));
+                    nothing
+                            ? "the topic is paused and was not changed; resume it, then recover any failed partitions"
+                            : null));
         }
         Map<String, Desired> desired = new TreeMap<>();
         selected.topics().forEach(topic -> desired.put(topic.name(), topic.desired()));
@@ -133,7 +135,7 @@ public final class MirrorCommands {
         for (LocalTopic topic : selected.topics()) {
             if (topic.desired() == Desired.STOPPED) {
                 if (words.contains(topic.name())) {
-                    results.add(TopicResults.invalidState(topic.name(), "it is stopped"));
+                    results.add(TopicResults.invalidState(topic.name(), "the topic is stopped"));
                 }
                 continue;
             }
@@ -142,11 +144,11 @@ public final class MirrorCommands {
                 results.add(new TopicResult(
                         topic.name(),
                         Errors.INVALID_REQUEST.code(),
-                        "it stays paused: topics.exclude of the mirror has \"" + rule + "\", which matches"));
+                        "the topic stays paused because it matches \"" + rule + "\" in topics.exclude"));
                 continue;
             }
             if (topic.desired() == to) {
-                String already = to == Desired.PAUSED ? "it was paused already" : "it was not paused";
+                String already = to == Desired.PAUSED ? "the topic was already paused" : "the topic was not paused";
                 results.add(new TopicResult(topic.name(), Errors.NONE.code(), already));
             } else {
                 toChange.add(topic.name());

@@ -101,7 +101,8 @@ final class PendingStop {
         boolean undrained = drains() && !topic.permits().contains(Permit.DRAIN);
         if (undrained && active.contains(topic.name())) {
             add(TopicResults.invalidState(
-                    topic.name(), "it was not drained: another command stopped it meanwhile; see its receipt"));
+                    topic.name(),
+                    "the topic was not drained because another command stopped it first; see its receipt"));
             return;
         }
         if (undrained) {
@@ -118,9 +119,9 @@ final class PendingStop {
         if (anew
                 && statuses.of(topic.name()).stream()
                         .anyMatch(part -> part.fetch().caughtUpAtMs() < 0)) {
-            return "it is being copied anew, and it is not known that everything is here again; kagami ledger --mirror "
+            return "the topic is being recopied and is not known to have caught up; kagami ledger --mirror "
                     + mirror.name()
-                    + " says in which files lies what was here before. --force stops the topic all the same";
+                    + " lists the salvage files with its previous records. Use --force to fail over anyway";
         }
         List<String> which = statuses.of(topic.name()).stream()
                 .filter(part -> part.state() != null && part.state().unsettled())
@@ -132,14 +133,14 @@ final class PendingStop {
                 .toList();
         return which.isEmpty()
                 ? null
-                : "it is not known how the log stands to the source's in partition " + Texts.some(which)
-                        + "; --force stops the topic all the same";
+                : "the log is not known to be aligned with the source in partition " + Texts.some(which)
+                        + "; use --force to fail over anyway";
     }
 
     /** Null, or why no wait would drain the topic. */
     private static String neverDrained(LocalTopic topic, StatusSnapshot statuses) {
         if (topic.desired() == Desired.PAUSED) {
-            return "it cannot be drained: it is paused. Resume it first, or stop it without --drain";
+            return "the topic cannot be drained because it is paused. Resume it first, or stop it without --drain";
         }
         List<String> failed = statuses.of(topic.name()).stream()
                 .filter(part -> part.phase() == Phase.FAILED && part.state().retryAttempt() < 0)
@@ -147,7 +148,7 @@ final class PendingStop {
                 .toList();
         return failed.isEmpty()
                 ? null
-                : "it cannot be drained: nothing is copied any more to partition " + Texts.some(failed)
+                : "the topic cannot be drained because mirroring has failed for partition " + Texts.some(failed)
                         + ". Recover it first, or stop it without --drain";
     }
 

@@ -141,7 +141,7 @@ final class Receipts {
                             .addKeyValue("mirror", mirror.name())
                             .addKeyValue("topic", draft.topic())
                             .addKeyValue("reason", Texts.reason(failure))
-                            .log("The receipt of a stop could not be written; trying again");
+                            .log("Failed to write the stop receipt; retrying");
                     long pause = RetryPolicy.backoffMs(
                             attempt,
                             PAUSE_FIRST_MS,
@@ -164,10 +164,10 @@ final class Receipts {
             LastPosition position = each.position();
             String trouble = each.readError();
             if (position != null && position.stopId() != topic.desiredIndex()) {
-                trouble = "nothing was mirrored since the stop before";
+                trouble = "nothing was mirrored since the previous stop";
             }
             if (each.before().failure() != null) {
-                String failed = "it had failed: " + each.before().failure();
+                String failed = "failed before the stop: " + each.before().failure();
                 trouble = trouble == null ? failed : trouble + "; " + failed;
             }
             stoppedAtMs = Math.max(stoppedAtMs, position == null ? -1 : position.stoppedAtMs());

@@ -146,10 +146,10 @@ final class SourceInspection {
         mirror.config().filters().forEach((key, patterns) -> {
             switch (key) {
                 case GROUPS_INCLUDE, GROUPS_EXCLUDE ->
-                    match(key, patterns, groupsKnown ? groups : null, "group of the source", check);
+                    match(key, patterns, groupsKnown ? groups : null, "source group", check);
                 case PROPERTIES_EXCLUDE ->
                     match(key, patterns, new TreeSet<>(mirror.cluster().configNames()), "topic config", check);
-                default -> match(key, patterns, topics, "topic of the source", check);
+                default -> match(key, patterns, topics, "source topic", check);
             }
         });
         if (mirror.config().isSecured()

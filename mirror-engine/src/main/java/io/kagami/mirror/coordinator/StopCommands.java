@@ -88,8 +88,8 @@ final class StopCommands {
                 .forEach((topic, reason) -> stop.add(new TopicResult(
                         topic,
                         Errors.REQUEST_TIMED_OUT.code(),
-                        "it was not drained in " + stop.request().timeoutMs() / 1000 + " s and is still mirrored: "
-                                + reason)));
+                        "the topic was not drained within " + stop.request().timeoutMs() / 1000
+                                + " s and is still mirrored: " + reason)));
         stop.warnOfUnmirrored(result.sourceTopics());
         result.drained()
                 .forEach(topic -> deletedEarlier(topic, result.statuses()).ifPresent(stop::warn));
@@ -197,7 +197,7 @@ final class StopCommands {
         Receipt receipt = topic.map(receipts::of).orElse(null);
         if (receipt != null) {
             String line = ReceiptText.line(receipt);
-            String before = "it was stopped already, at "
+            String before = "the topic was already stopped at "
                     + Instant.ofEpochMilli(receipt.stoppedAtMs()).truncatedTo(ChronoUnit.SECONDS) + ": ";
             return new TopicResult(name, (short) 0, already ? before + line : line);
         }
@@ -210,7 +210,7 @@ final class StopCommands {
                 .toList());
         String missing = statuses.of(name).stream().allMatch(PartitionStatus::writable)
                 ? "all partitions are writable, but the receipt is not written yet"
-                : "the stop is recorded and goes on; not all partitions are writable yet"
+                : "the stop is recorded and still in progress; not all partitions are writable yet"
                         + (notes.isEmpty() ? "" : " (" + notes + ")");
         return new TopicResult(name, Errors.REQUEST_TIMED_OUT.code(), missing);
     }

@@ -65,7 +65,7 @@ final class StopDryRun {
         reporting = true;
         leaders.statuses(stop.selection().names(), statuses -> {
             List<LocalTopic> topics = stop.admit(statuses);
-            stop.alreadyStopped().forEach(topic -> add(topic, "it is stopped already"));
+            stop.alreadyStopped().forEach(topic -> add(topic, "the topic is already stopped"));
             reportUnmirrored(sourceTopics);
             topics.forEach(topic -> add(topic.name(), forecast(topic, statuses, ends)));
             stop.respond();
@@ -98,7 +98,7 @@ final class StopDryRun {
         List<String> facts = new ArrayList<>();
         facts.add((drain ? "would become writable once it is drained; " : "would become writable; ")
                 + (lags.getMin() < 0 || parts.size() < topic.partitions()
-                        ? "its lag is not known"
+                        ? "its lag is unknown"
                         : "its lag is " + lags.getSum()));
         if (parts.stream().anyMatch(part -> part.openTransaction() >= 0)) {
             facts.add(drain ? "open transactions must end first" : "open transactions would be aborted");

@@ -39,7 +39,9 @@ record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused) {
                         exists
                                 ? MirrorError.TOPIC_NOT_IN_CLUSTER_MIRROR.code()
                                 : Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
-                        exists ? "it does not belong to mirror " + mirror.name() : "there is no such topic here"));
+                        exists
+                                ? "the topic does not belong to mirror " + mirror.name()
+                                : "the topic does not exist on the destination"));
             } else {
                 TopicSelector pattern = selector(List.of(word), exclude);
                 List<LocalTopic> matching = ours.values().stream()

@@ -106,11 +106,11 @@ final class TopicStarter {
                 }
             }
             if (!any && !word.equals(TopicSelector.ALL)) {
-                refused.add(
-                        new TopicResult(
-                                word,
-                                Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
-                                "no topic at the source matches but excluded and stopped ones; a stopped topic is started by its full name only"));
+                refused.add(new TopicResult(
+                        word,
+                        Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
+                        "no source topic matches this pattern. Excluded and stopped topics are "
+                                + "skipped; to start a stopped topic, give its full name"));
             }
         }
         return List.copyOf(names.keySet());
@@ -126,15 +126,13 @@ final class TopicStarter {
         ClusterMetadata.Topic topic = answer.topics().get(name);
         if (rule != null) {
             refused.add(new TopicResult(
-                    name,
-                    Errors.INVALID_REQUEST.code(),
-                    "topics.exclude of the mirror has \"" + rule + "\", which matches"));
+                    name, Errors.INVALID_REQUEST.code(), "the topic matches \"" + rule + "\" in topics.exclude"));
         } else if (topic == null || topic.errorCode() != 0) {
             Errors error = topic == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.forCode(topic.errorCode());
             refused.add(new TopicResult(
                     name,
                     error.code(),
-                    "at the source: " + error.message()
+                    "the source returned an error: " + error.message()
                             + (error == Errors.TOPIC_AUTHORIZATION_FAILED
                                     ? " Add ACLs that allow the mirror's principal READ and DESCRIBE_CONFIGS on it."
                                     : "")));
@@ -167,7 +165,7 @@ final class TopicStarter {
                     refused.add(new TopicResult(
                             name,
                             Errors.NETWORK_EXCEPTION.code(),
-                            "whether mirroring it would be a loop is not known: " + told.failure()));
+                            "the check for a mirroring loop could not be completed: " + told.failure()));
                 } else if (loop.isPresent()) {
                     refused.add(new TopicResult(
                             name, Errors.INVALID_REQUEST.code(), loop.get().text()));
@@ -262,17 +260,19 @@ final class TopicStarter {
                 done.accept(new TopicResult(
                         topic.name(),
                         MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR.code(),
-                        "it belongs to mirror " + here.mirror()));
+                        "the topic belongs to mirror " + here.mirror()));
             } else if (here.desired() == Desired.PAUSED) {
-                done.accept(TopicResults.invalidState(topic.name(), "it is paused: resume it"));
+                done.accept(TopicResults.invalidState(topic.name(), "the topic is paused; use --resume"));
             } else if (permits.contains(Permit.RECOPY)) {
                 done.accept(TopicResults.invalidState(
                         topic.name(),
-                        "it is mirrored already; kagami mirrors --recover --mirror " + mirror.name() + " --topics "
-                                + topic.name() + " --recopy copies it anew"));
+                        "the topic is already mirrored; to copy it again, run kagami mirrors --recover --mirror "
+                                + mirror.name() + " --topics " + topic.name() + " --recopy"));
             } else {
                 done.accept(new TopicResult(
-                        topic.name(), (short) 0, permits.contains(Permit.DRY_RUN) ? "it is mirrored already" : null));
+                        topic.name(),
+                        (short) 0,
+                        permits.contains(Permit.DRY_RUN) ? "the topic is already mirrored" : null));
             }
             return;
         }
@@ -284,9 +284,10 @@ final class TopicStarter {
             done.accept(new TopicResult(
                     topic.name(),
                     Errors.INCONSISTENT_TOPIC_ID.code(),
-                    "a topic of that name exists here with id " + here.topicId() + "; the source's has "
-                            + topic.topicId() + ". To mirror that one from its start, delete the topic here first"
-                            + " (kafka-topics --delete)"));
+                    "a destination topic with this name exists with ID " + here.topicId()
+                            + ", but the source topic has ID " + topic.topicId()
+                            + ". To mirror the source topic from the beginning, delete the "
+                            + "destination topic first (kafka-topics --delete)"));
             return;
         }
         new ExistingTopicCheck(mirror, source, leaders, topic, here, permits, done).begin();

@@ -31,7 +31,7 @@ final class UnmirroredTopics {
     void occupied(SortedSet<String> now) {
         for (String topic : now) {
             if (!occupied.contains(topic)) {
-                warn(topic, "the name is taken here by a topic outside of this mirror");
+                warn(topic, "a destination topic outside this mirror has the same name");
             }
         }
         occupied.clear();
@@ -59,17 +59,18 @@ final class UnmirroredTopics {
                 .addKeyValue("mirror", mirror)
                 .addKeyValue("topic", topic)
                 .addKeyValue("reason", why)
-                .log("A topic of the source is not mirrored, or not wholly");
+                .log("A source topic is not mirrored, or only partially");
     }
 
     /** Sentences, bounded. */
     List<String> notes() {
         List<String> notes = new ArrayList<>();
         if (!occupied.isEmpty()) {
-            notes.add("not mirrored, because topics outside of this mirror have these names here: " + some(occupied));
+            notes.add("not mirrored because destination topics outside this mirror have the same names: "
+                    + some(occupied));
         }
         if (!failed.isEmpty()) {
-            notes.add("not mirrored, or not wholly: "
+            notes.add("not mirrored, or only partially: "
                     + some(failed.entrySet().stream()
                             .map(each -> each.getKey() + " (" + each.getValue() + ")")
                             .toList()));

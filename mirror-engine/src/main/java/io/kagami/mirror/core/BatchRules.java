@@ -42,7 +42,7 @@ public final class BatchRules {
         if (walk.batches() == 0) {
             return walk.fault() == null
                     ? new Verdict.Nothing()
-                    : new Verdict.Failed(Failure.retryable("bad data from the source: " + walk.fault()));
+                    : new Verdict.Failed(Failure.retryable("invalid data from the source: " + walk.fault()));
         }
         long restartAt = -1;
         if (walk.firstOffset() < facts.askedOffset()) {
@@ -50,12 +50,12 @@ public final class BatchRules {
                 // it may have lost its newest records and written others
                 return new Verdict.Failed(
                         Failure.realign(
-                                "the source answered a fetch from offset "
-                                        + facts.askedOffset() + " with a batch that begins at " + walk.firstOffset()
-                                        + ", over records that are here already; a source that changes batch boundaries between fetches cannot be mirrored"));
+                                "the source responded to a fetch from offset " + facts.askedOffset()
+                                        + " with a batch that begins at " + walk.firstOffset()
+                                        + " and overlaps mirrored records; a source that changes batch boundaries between fetches cannot be mirrored"));
             }
             if (walk.nextOffset() <= facts.askedOffset()) {
-                return new Verdict.Failed(Failure.retryable("the source answered a fetch from offset "
+                return new Verdict.Failed(Failure.retryable("the source responded to a fetch from offset "
                         + facts.askedOffset() + " with batches that end at " + walk.nextOffset()));
             }
             restartAt = walk.firstOffset();
@@ -66,7 +66,7 @@ public final class BatchRules {
         }
         if (facts.metadataEpoch() >= 0 && walk.maxEpoch() > facts.metadataEpoch()) {
             return new Verdict.RefreshMetadata("a batch has leader epoch " + walk.maxEpoch()
-                    + " while the source's is known as " + facts.metadataEpoch());
+                    + ", but the last known source leader epoch is " + facts.metadataEpoch());
         }
         EpochFence.Verdict fence = EpochFence.judge(walk.maxEpoch(), facts.metadataEpoch(), facts.localEpoch());
         if (fence.action() == Action.FAIL) {

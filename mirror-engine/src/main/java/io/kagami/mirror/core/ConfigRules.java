@@ -86,10 +86,11 @@ public final class ConfigRules {
     static String loss(String key, String before, String after) {
         boolean retention = key.equals("retention.ms") || key.equals("retention.bytes");
         if (retention && bound(after) < bound(before)) {
-            return key + " would go from " + before + " to " + after + " and may remove records here";
+            return key + " would change from " + before + " to " + after + " and may delete destination records";
         }
         if (key.equals(CLEANUP) && deletes(after) && !deletes(before)) {
-            return "cleanup.policy would go from " + before + " to " + after + " and may remove records here";
+            return "cleanup.policy would change from " + before + " to " + after
+                    + " and may delete destination records";
         }
         return null;
     }

@@ -66,8 +66,8 @@ public final class CutSearch {
             return lower(local, asked, below(local, asked.epoch()));
         }
         if (answer.epoch() > asked.epoch()) {
-            return new Step.Lie("asked for the end of epoch " + asked.epoch() + ", the source answered with epoch "
-                    + answer.epoch() + ", which is larger");
+            return new Step.Lie("the source responded to a request for the end offset of epoch " + asked.epoch()
+                    + " with the larger epoch " + answer.epoch());
         }
         if (answer.epoch() == asked.epoch()) {
             return at(local, Math.min(asked.cut(), answer.endOffset()));

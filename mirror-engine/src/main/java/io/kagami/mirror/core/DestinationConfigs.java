@@ -57,7 +57,8 @@ public record DestinationConfigs(
                 sentences.add(
                         change.action() == Action.HELD
                                 ? held + ": " + change.why()
-                                : change.key() + "=" + change.value() + " of the source is left out: " + change.why());
+                                : change.key() + "=" + change.value() + " on the source is not synced: "
+                                        + change.why());
             }
         }
         new TreeMap<>(source.values()).forEach((key, wanted) -> {

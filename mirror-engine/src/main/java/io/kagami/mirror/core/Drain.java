@@ -15,7 +15,7 @@ public record Drain(long sourceEnd, long stillSinceMs, long measuredAtMs, String
     /** The default timeout. */
     public static final long WAIT_MS = 30_000;
 
-    public static final Drain BEGIN = new Drain(-1, -1, -1, "it was not looked at yet");
+    public static final Drain BEGIN = new Drain(-1, -1, -1, "the partition has not been checked yet");
 
     /**
      * @param lag records behind, -1 when unknown
@@ -25,16 +25,16 @@ public record Drain(long sourceEnd, long stillSinceMs, long measuredAtMs, String
      */
     public Drain look(Phase phase, long lag, long end, long measured, long openSince) {
         if (phase != Phase.MIRRORING) {
-            return new Drain(end, -1, measured, "it is in state " + (phase == null ? "NONE" : phase));
+            return new Drain(end, -1, measured, "the partition is in state " + (phase == null ? "NONE" : phase));
         }
         if (lag < 0 || end < 0) {
-            return new Drain(end, -1, measured, "the source's end is not known: it does not answer");
+            return new Drain(end, -1, measured, "the source end offset is unknown: the source does not respond");
         }
         if (lag > 0) {
-            return new Drain(end, -1, measured, lag + " records are not copied yet");
+            return new Drain(end, -1, measured, lag + " records are not mirrored yet");
         }
         if (openSince >= 0) {
-            String open = "a transaction that began at offset " + openSince + " is still open at the source";
+            String open = "a transaction that began at offset " + openSince + " is still open on the source";
             return new Drain(end, -1, measured, open);
         }
         long since = stillSinceMs < 0 || end != sourceEnd ? measured : stillSinceMs;

@@ -39,7 +39,7 @@ public final class EpochFence {
     /** Null, or why a source epoch can't be followed at the start of a partition. */
     public static String refusal(int sourceEpoch) {
         return sourceEpoch > EPOCH_MAX
-                ? "source leader epoch " + sourceEpoch + " is above the largest that is followed, " + EPOCH_MAX
+                ? "source leader epoch " + sourceEpoch + " exceeds the supported maximum of " + EPOCH_MAX
                 : null;
     }
 
@@ -57,8 +57,9 @@ public final class EpochFence {
             return new Verdict(
                     Action.FAIL,
                     -1,
-                    "source leader epoch jumped to " + source + " while ours is " + localEpoch + "; a jump above "
-                            + JUMP_MAX + " is taken for a mistake and followed only when the partition is recovered");
+                    "source leader epoch jumped to " + source + " while the destination's is " + localEpoch
+                            + "; a jump of more than " + JUMP_MAX
+                            + " is treated as an error. Use --recover to accept it");
         }
         int target = initial(source);
         if (batchEpoch > localEpoch) {

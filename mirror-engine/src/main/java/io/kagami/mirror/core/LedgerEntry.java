@@ -58,7 +58,8 @@ public record LedgerEntry(
                 lastOffset,
                 mark,
                 -1,
-                "the " + kind + " entry at this offset did not come to its cut: the records are still here",
+                "the truncation for the " + kind
+                        + " entry at this offset was cancelled; the records are still on the destination",
                 null);
     }
 }

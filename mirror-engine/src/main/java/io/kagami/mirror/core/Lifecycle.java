@@ -26,7 +26,10 @@ public final class Lifecycle {
     /** Where the pauses of a failure that is retried for ever stop growing: a few seconds by default. */
     private static final int ENDLESS_ATTEMPTS = 6;
 
-    private static final String RECOPY_TEXT = "it is copied anew, as an operator asked";
+    private static final String RECOPY_TEXT = "the partition is being recopied at an operator's request";
+
+    /** What earlier versions stored in place of {@link #RECOPY_TEXT}. Stored states are compared with both, so neither may change. */
+    private static final String LEGACY_RECOPY_TEXT = "it is copied anew, as an operator asked";
 
     /** Target state to the states it may be entered from. */
     private static final Map<Phase, Set<Phase>> FROM = new EnumMap<>(Phase.class);
@@ -81,7 +84,7 @@ public final class Lifecycle {
             return switch (phase == null ? MIRRORING : phase) {
                 case PAUSED -> new Step(s, List.of());
                 case PAUSING -> new Step(s, List.of(new Effect.Quiesce()));
-                case STOPPED -> new Illegal("a stopped partition can't be paused");
+                case STOPPED -> new Illegal("a stopped partition cannot be paused");
                 default -> go(s, PAUSING, previousOf(s), 0, keptError(s), new Effect.Quiesce());
             };
         }
@@ -111,7 +114,7 @@ public final class Lifecycle {
             return go(s, LOG_ALIGNMENT, STOPPED, 0, null, new Effect.Align());
         }
         if (s.previous() == FAILED) {
-            String text = s.errorMessage() == null ? "had failed before it was paused" : s.errorMessage();
+            String text = s.errorMessage() == null ? "the partition had failed before it was paused" : s.errorMessage();
             return go(s, FAILED, LOG_ALIGNMENT, -1, text);
         }
         return go(s, LOG_ALIGNMENT, null, 0, null, new Effect.Align());
@@ -250,7 +253,9 @@ public final class Lifecycle {
 
     /** Whether the partition is FAILED only as the first step of a recopy. */
     public static boolean awaitsRecopy(PartitionState s) {
-        return s.phase() == FAILED && s.retryAttempt() > 0 && RECOPY_TEXT.equals(s.errorMessage());
+        return s.phase() == FAILED
+                && s.retryAttempt() > 0
+                && (RECOPY_TEXT.equals(s.errorMessage()) || LEGACY_RECOPY_TEXT.equals(s.errorMessage()));
     }
 
     /** The operator asks for another try; of a partition that has not failed this changes nothing. */

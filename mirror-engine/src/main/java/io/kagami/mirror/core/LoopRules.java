@@ -63,11 +63,11 @@ public final class LoopRules {
         String hops = String.join(" -> ", loop);
         if (own.equals(path.get(path.size() - 1))) {
             return Optional.of(Failure.permanent("the reverse mirror is not stopped: the source mirrors topic " + topic
-                    + " from this cluster (mirror " + view.mirror() + " there, path " + hops
-                    + "); stop it there first; nothing was cut"));
+                    + " from this cluster (mirror " + view.mirror() + " on the source, path " + hops
+                    + "); stop the topic in that mirror first; nothing was truncated"));
         }
         return Optional.of(Failure.permanent("mirroring topic " + topic
-                + " would be a loop: its records at the source come from this cluster (path " + hops
-                + "); stop one of these mirrors first; nothing was cut"));
+                + " would create a loop: its records on the source come from this cluster (path " + hops
+                + "); stop one of these mirrors first; nothing was truncated"));
     }
 }

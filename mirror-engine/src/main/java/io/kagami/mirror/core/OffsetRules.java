@@ -69,8 +69,8 @@ public final class OffsetRules {
         if (answer.epoch() < 0 || answer.endOffset() < 0) {
             int undefined = f.undefinedBefore() + 1;
             return undefined >= UNDEFINED_MAX
-                    ? new Verdict.Failed(
-                            Failure.permanent("the source does not know epoch " + f.lastEpoch() + " of our last batch"))
+                    ? new Verdict.Failed(Failure.permanent("the source has no end offset for leader epoch "
+                            + f.lastEpoch() + " of the last destination batch"))
                     : new Verdict.AskAgain(undefined);
         }
         if (answer.epoch() == f.lastEpoch() && answer.endOffset() >= f.localEnd()) {

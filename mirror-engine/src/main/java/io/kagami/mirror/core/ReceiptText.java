@@ -39,18 +39,18 @@ public final class ReceiptText {
         long records = sum(receipt, PartitionReceipt::recordsBehind);
         long behindMs = largest(receipt, PartitionReceipt::msBehind);
         long ageMs = largest(receipt, PartitionReceipt::sourceEndAgeMs);
-        String hadAll = behindMs < 0 ? "" : ", had everything " + seconds(behindMs) + " before";
+        String hadAll = behindMs < 0 ? "" : ", last caught up " + seconds(behindMs) + " before failover";
         if (records < 0) {
-            return "how many records are missing is not known" + hadAll;
+            return "lag unknown" + hadAll;
         }
         if (receipt.partitions().stream().anyMatch(PartitionReceipt::sourceSilent)) {
             // a zero would be taken for "nothing is lost"
-            String counted = records == 0 ? "everything" : "all but " + records + " records of what";
-            return counted + " that the source had " + seconds(ageMs)
-                    + " before is here; since then it has not answered, and what it got in that time is missing and not counted";
+            String counted = records == 0 ? "all" : "all but " + records + " of the";
+            return "lag at failover unknown: " + counted + " records that the source had " + seconds(ageMs)
+                    + " before failover were mirrored; the source has not responded since,"
+                    + " so any later records are missing and not counted";
         }
-        return records + (records == 1 ? " record behind" : " records behind") + " (source's end measured "
-                + seconds(ageMs) + " before)" + hadAll;
+        return "lag " + records + " as of " + seconds(ageMs) + " before failover" + hadAll;
     }
 
     /** Once for all partitions where it is the same for all. */

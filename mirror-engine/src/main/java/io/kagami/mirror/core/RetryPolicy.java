@@ -16,7 +16,8 @@ public record RetryPolicy(long initialMs, long maxMs, int maxAttempts) {
                     "retry backoff must be at least 1 ms and not above its maximum: " + initialMs + ", " + maxMs);
         }
         if (maxAttempts < 0 || maxAttempts > Short.MAX_VALUE) {
-            throw new IllegalArgumentException("retry attempts must lie in 0.." + Short.MAX_VALUE + ": " + maxAttempts);
+            throw new IllegalArgumentException(
+                    "retry attempts must be between 0 and " + Short.MAX_VALUE + ": " + maxAttempts);
         }
     }
 

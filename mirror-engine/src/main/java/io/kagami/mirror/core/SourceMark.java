@@ -18,12 +18,12 @@ public record SourceMark(int leaderEpoch, long start, long end) {
         }
         String which;
         if (later.start() >= 0 && later.start() < start) {
-            which = "its log start went back from " + start + " to " + later.start();
+            which = "its log start offset decreased from " + start + " to " + later.start();
         } else if (later.end() >= 0 && later.end() < end) {
-            which = "its end went back from " + end + " to " + later.end();
+            which = "its end offset decreased from " + end + " to " + later.end();
         } else {
             return null;
         }
-        return "the topic was created anew at the source: " + which + " under leader epoch " + leaderEpoch;
+        return "the topic was recreated on the source: " + which + " in leader epoch " + leaderEpoch;
     }
 }

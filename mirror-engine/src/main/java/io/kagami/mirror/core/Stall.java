@@ -8,10 +8,10 @@ public enum Stall {
     LOG_OFFLINE("the destination log is offline; see the server log"),
     SOURCE_UNREACHABLE("the source leader does not respond"),
     ALIGNMENT("the log is not aligned with the source yet"),
-    PRIORITY("it waits for priority.topics to catch up"),
-    NOT_FETCHING("the source has no leader that accepts its fetch requests"),
-    THROTTLED("a source quota or a mirror throttle delays its fetch requests"),
-    NO_DATA("the source returns no usable records for it");
+    PRIORITY("the partition is waiting for priority.topics to catch up"),
+    NOT_FETCHING("no source leader accepts fetch requests for the partition"),
+    THROTTLED("a source quota or a mirror throttle delays fetch requests"),
+    NO_DATA("the source returns no usable records for the partition");
 
     private final String text;
 

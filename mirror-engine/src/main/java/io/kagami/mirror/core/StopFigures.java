@@ -59,14 +59,14 @@ public record StopFigures(long sourceEnd, long measuredAtMs, long hadAllAtMs, do
     private String remark(LastPosition position, boolean sourceSeen, String trouble) {
         String text = null;
         if (!sourceSeen) {
-            text = "source never seen";
+            text = "the mirror never reached the source";
         } else if (position == null) {
-            text = "where mirroring ended is not known";
+            text = "the last mirrored offset is unknown";
         } else if (sourceEnd < 0) {
             text =
-                    "the source's end is not known: the partition was not fetched, or the broker restarted, before the stop";
+                    "the source end offset is unknown: the partition was not fetched, or the broker restarted, before the stop";
         } else if (measuredAtMs > position.stoppedAtMs()) {
-            text = "the source's end was measured after the stop";
+            text = "the source end offset was measured after the stop";
         }
         return text == null ? trouble : trouble == null ? text : text + "; " + trouble;
     }

@@ -21,20 +21,20 @@ public record StopSequence(Step step, long stopId, LastPosition position, int ep
     /** In order. */
     public enum Step {
         /** Nothing of the mirror is appended after this. */
-        CLOSE("closing the log to the mirror"),
+        CLOSE("closing the log to mirrored appends"),
         /** All that was mirrored is replicated and on disk. */
-        FORCE("forcing the log"),
+        FORCE("flushing the log"),
         /** The end of what was mirrored is stored, once per stop. */
         POSITION("storing the last mirrored position"),
         /** The leader epoch is above every mirrored one. */
-        EPOCH("raising the leader epoch"),
+        EPOCH("bumping the leader epoch"),
         /** What is open at the source, and will never end here, is aborted. */
         ABORT("aborting open transactions"),
         /** No producer of the source is remembered. */
-        RESET("resetting the producers"),
+        RESET("resetting producer state"),
         /** No producer id of the source is handed out here. */
-        PRODUCER_IDS("passing the producer ids of the source"),
-        DONE("making it writable");
+        PRODUCER_IDS("reserving the source's producer IDs"),
+        DONE("making the partition writable");
 
         private final String doing;
 

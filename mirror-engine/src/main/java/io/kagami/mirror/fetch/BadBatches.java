@@ -69,7 +69,7 @@ final class BadBatches {
         if (state.attempts < TRIES) {
             again(from, part, asked, batches);
         } else if (!aside) {
-            String way = "; with bad.batch.policy=quarantine it is put aside and the copy goes on after it";
+            String way = "; set bad.batch.policy=quarantine to save the batch to a file and skip it";
             fail(part, failure.realign() ? failure : failure.and(way));
         } else {
             Optional<BadBatch> bad = BadBatch.of(batches, asked.offset(), part.sourceEnd());
@@ -80,8 +80,8 @@ final class BadBatches {
             } else {
                 fail(
                         part,
-                        Failure.retryable(failure.text() + "; it can't be put aside, because it does not show where it"
-                                + " ends"));
+                        Failure.retryable(failure.text()
+                                + "; the batch cannot be quarantined because its end cannot be determined"));
             }
         }
     }
@@ -123,13 +123,13 @@ final class BadBatches {
                             .addKeyValue("firstOffset", entry.firstOffset())
                             .addKeyValue("lastOffset", entry.lastOffset())
                             .addKeyValue("file", entry.salvaged().path())
-                            .log("A damaged batch of the source was put aside; the mirror goes on after it");
+                            .log("Quarantined a corrupt source batch; mirroring continues after it");
                     fetchers.attach(part);
                 },
                 failure -> {
                     part.assignment().resume();
                     if (part.owner().action() == action) {
-                        String why = text + "; it could not be put aside: " + Texts.reason(failure);
+                        String why = text + "; the batch could not be quarantined: " + Texts.reason(failure);
                         boolean storage = Causes.of(failure) instanceof StorageFault;
                         fail(part, storage ? Failure.storage(why) : Failure.retryable(why));
                     } else {
@@ -150,7 +150,7 @@ final class BadBatches {
                 bad.nextOffset() - 1,
                 bad.epoch(),
                 bad.bytes(),
-                text + "; it was put aside, and the mirror went on after it",
+                text + "; the batch was quarantined and skipped",
                 file);
     }
 }

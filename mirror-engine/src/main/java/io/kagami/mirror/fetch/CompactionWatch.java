@@ -20,9 +20,8 @@ import org.slf4j.LoggerFactory;
  * appended. When each partition last had everything is stored now and then, so that a restart does not hide it. Loop only.
  */
 final class CompactionWatch {
-    static final String SUSPECT =
-            "may hold deleted keys, because it was not fetched for longer than delete.retention.ms; recover with the"
-                    + " option recopy copies it anew";
+    static final String SUSPECT = "the partition may contain deleted keys because it was not fetched for longer than "
+            + "delete.retention.ms; use --recover --recopy to copy it again";
 
     private static final Logger LOG = LoggerFactory.getLogger(CompactionWatch.class);
     private static final String RETENTION = "delete.retention.ms";
@@ -141,9 +140,9 @@ final class CompactionWatch {
                 Math.max(at.endOffset(), part.sourceEnd() - 1),
                 at.lastBatchEpoch(),
                 -1,
-                "the topic is compacted and this partition lacked something since " + Instant.ofEpochMilli(since.atMs())
-                        + ", longer than " + RETENTION + " (" + retentionMs(part)
-                        + "): keys that were deleted at the source meanwhile may live on here, until it is copied anew",
+                "the topic is compacted and this partition had not caught up since "
+                        + Instant.ofEpochMilli(since.atMs()) + ", longer than " + RETENTION + " (" + retentionMs(part)
+                        + "): keys deleted on the source in that time may remain on the destination until the topic is recopied",
                 null);
         part.assignment().suspend();
         fetchers.detach(part);
@@ -158,13 +157,14 @@ final class CompactionWatch {
                             .addKeyValue("topic", part.id().topic())
                             .addKeyValue("partition", part.id().partition())
                             .addKeyValue("since", Instant.ofEpochMilli(since.atMs()))
-                            .log("A compacted partition may hold keys that were deleted at the source");
+                            .log("A compacted partition may contain keys that were deleted on the source");
                     fetchers.attach(part);
                 },
                 failure -> {
                     part.assignment().resume();
                     if (part.owner().action() == action) {
-                        part.owner().note("a gap could not be written to the ledger: " + Texts.reason(failure));
+                        part.owner()
+                                .note("a compaction gap could not be written to the ledger: " + Texts.reason(failure));
                         fetchers.leaderError(part, false); // again after a while
                     } else {
                         fetchers.attach(part);

@@ -55,8 +55,8 @@ final class FetchConnector {
                     } else if (version < FetchRequests.VERSION_MIN) {
                         busy = false;
                         made.close();
-                        unusable.accept("source broker " + made.node() + " speaks Fetch up to version " + version
-                                + "; at least " + FetchRequests.VERSION_MIN + " is needed");
+                        unusable.accept("source broker " + made.node() + " supports Fetch up to version " + version
+                                + "; at least " + FetchRequests.VERSION_MIN + " is required");
                     } else {
                         checkClusterId(made, ok, failed);
                     }
@@ -100,7 +100,7 @@ final class FetchConnector {
     void backOff(Throwable why, Runnable retry) {
         failures++;
         lostAtMs = trouble == null ? executor.nowMs() : lostAtMs;
-        trouble = "source broker " + node + " does not answer since " + Instant.ofEpochMilli(lostAtMs) + ": "
+        trouble = "source broker " + node + " has not responded since " + Instant.ofEpochMilli(lostAtMs) + ": "
                 + Texts.reason(why);
         busy = true;
         long delayMs = RetryPolicy.backoffMs(failures, RECONNECT_INITIAL_MS, RECONNECT_MAX_MS, executor.jitter());

@@ -106,8 +106,7 @@ public final class FetchPipeline {
     }
 
     public void recordRecreation(PartitionFetch part, Uuid newId) {
-        recreated.note(
-                part, newId.getLeastSignificantBits(), "the topic was created anew at the source with the id " + newId);
+        recreated.note(part, newId.getLeastSignificantBits(), "the topic was recreated on the source with ID " + newId);
     }
 
     /** Reports each partition whose last batch differs from the source's or cannot be compared, then runs {@code done}. */

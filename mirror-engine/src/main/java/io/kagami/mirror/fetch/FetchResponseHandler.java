@@ -109,7 +109,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             SourceFetcher from, PartitionFetch part, Slot asked, ByteBuffer batches, ResponseBuffer answer) {
         Optional<Position> local = mirror.local().position(part.id());
         if (offline(part)) {
-            part.owner().failed(Failure.storage("its log cannot be written here, see the server's log"));
+            part.owner().failed(Failure.storage("the destination log is offline; see the server log"));
             return;
         }
         if (local.isEmpty()) {
@@ -261,7 +261,8 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
                 fetchers.leaderError(part, false);
             }
         } else if (failure != null) {
-            String text = "local append at offset " + walk.firstOffset() + " failed: " + Texts.reason(why);
+            String text = "the append to the destination log at offset " + walk.firstOffset() + " failed: "
+                    + Texts.reason(why);
             LOG.atError()
                     .addKeyValue("mirror", mirror.name())
                     .addKeyValue("partition", part)
@@ -332,7 +333,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             }
             case TOPIC_AUTHORIZATION_FAILED ->
                 part.owner()
-                        .failed(Failure.untilResolved("the source refuses READ on topic "
+                        .failed(Failure.untilResolved("the source denies READ on topic "
                                 + part.id().topic() + "; add that ACL for the mirror's principal"));
             default -> part.owner().failed(fetchFailure(error));
         }
@@ -340,7 +341,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
 
     /** An outage within the source, such as of its remote store, may outlast any number of attempts. */
     private static Failure fetchFailure(Errors error) {
-        String text = "the source answered a fetch with " + error.name();
+        String text = "the source responded to a fetch with " + error.name();
         boolean outage = error == Errors.UNKNOWN_SERVER_ERROR
                 || (error.exception() instanceof RetriableException && error != Errors.CORRUPT_MESSAGE);
         return outage

@@ -85,7 +85,7 @@ public final class FlightBudget {
         synchronized (this) {
             used -= bytes;
             if (used < 0) {
-                throw new IllegalStateException("more bytes given back than taken");
+                throw new IllegalStateException("more bytes released than reserved");
             }
             woken = waiters.toArray(Runnable[]::new);
             waiters.clear();

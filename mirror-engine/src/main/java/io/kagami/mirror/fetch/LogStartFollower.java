@@ -75,7 +75,7 @@ final class LogStartFollower {
                                 .addKeyValue("partition", part)
                                 .addKeyValue("offset", target)
                                 .setCause(Causes.of(failure))
-                                .log("The log start could not follow the source's");
+                                .log("Failed to advance the log start offset to match the source");
                     } else if (current.getAsBoolean() && part.sourceStart() > target) {
                         follow(part);
                     }

@@ -75,7 +75,7 @@ final class PriorityGate {
                 if (part.isWanted() && !first(part)) {
                     if (behind) {
                         fetchers.detach(part);
-                        part.owner().note("waits until the topics of priority.topics have caught up");
+                        part.owner().note("waiting for priority.topics to catch up");
                     } else {
                         part.owner().note(null);
                         fetchers.attach(part);

@@ -51,15 +51,14 @@ final class RecreatedTopics {
                 Math.max(end, part.sourceEnd()) - 1,
                 mark,
                 -1,
-                why + "; nothing of it is appended, and what is here stays",
+                why + "; the new topic is not mirrored, and the destination keeps its records",
                 null);
         mirror.onLoop(mirror.ledger().add(entry), written -> {}, failure -> {
             LOG.atWarn()
                     .addKeyValue("mirror", mirror.name())
                     .addKeyValue("partition", part)
                     .addKeyValue("reason", Texts.reason(failure))
-                    .log(
-                            "That a topic was created anew at the source could not be written to the ledger; trying again");
+                    .log("Failed to record a recreated source topic in the ledger; retrying");
             mirror.executor().after(RETRY_MS, () -> write(part, mark, why));
         });
     }

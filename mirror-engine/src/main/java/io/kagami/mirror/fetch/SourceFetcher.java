@@ -40,7 +40,7 @@ final class SourceFetcher {
     private static final int ANSWERS_UNAPPENDED_MAX = 1;
     private static final int THROTTLE_MAX_MS = 60_000;
     private static final int YIELD_MS = 100;
-    private static final String SOURCE_QUOTA = "slowed down by a quota of the source";
+    private static final String SOURCE_QUOTA = "throttled by a source quota";
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -306,7 +306,7 @@ final class SourceFetcher {
         long nowMs = mirror.executor().elapsedMs();
         long wait = Math.max(rate.delayMs(nowMs), budget.delayMs(nowMs));
         if (wait > 0) {
-            slowedBy = "slowed down by throttle.rate or mirror.replication.throttled.rate";
+            slowedBy = "throttled by throttle.rate or mirror.replication.throttled.rate";
             silentFor(Math.min(wait, THROTTLE_MAX_MS));
             paced = true;
             return;
@@ -469,7 +469,7 @@ final class SourceFetcher {
                     .addKeyValue("mirror", mirror.name())
                     .addKeyValue("sourceBroker", node)
                     .addKeyValue("error", error)
-                    .log("The source broker refused a fetch");
+                    .log("The source broker rejected a fetch request");
             silentFor(mirror.config().fetchBackoffMs());
         }
     }
@@ -521,7 +521,7 @@ final class SourceFetcher {
         suspects.remove(guilty.sourceKey());
         listener.onTooLarge(
                 guilty,
-                "the source's answer for this partition alone is refused: " + Texts.reason(why)
+                "the fetch response for this partition alone is too large: " + Texts.reason(why)
                         + " (mirror.fetch.hard.max.bytes)");
     }
 

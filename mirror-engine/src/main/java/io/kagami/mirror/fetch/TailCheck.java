@@ -93,11 +93,11 @@ final class TailCheck {
             if (outcome instanceof Outcome.NoAnswer no) {
                 drop(part, proof, no.text());
             } else if (outcome instanceof Outcome.Beyond) {
-                drop(part, proof, "its log has changed meanwhile");
+                drop(part, proof, "the destination log changed during the check");
             } else if (outcome instanceof Outcome.Compared compared && compared.verdict() == Verdict.OTHER) {
                 part.tail().connection = null;
                 proof.completeExceptionally(
-                        new Missing(true, "the source has other records where the last ones are here"));
+                        new Missing(true, "the last destination records differ from the source's at the same offsets"));
             } else {
                 proof.complete(null);
             }
@@ -107,7 +107,7 @@ final class TailCheck {
 
     /** The partition leaves its connection: nobody waits for the source any more, and what it is found to be elsewhere does not count here. */
     static void drop(PartitionFetch part) {
-        drop(part, part.tail().result, "not wanted any more");
+        drop(part, part.tail().result, "the check was cancelled");
         part.tail().connection = null;
     }
 
@@ -115,7 +115,7 @@ final class TailCheck {
         if (!proof.isDone()) {
             part.tail().connection = part.tail().result == proof ? null : part.tail().connection;
             proof.completeExceptionally(
-                    new Missing(false, "the last records here could not be compared with the source's: " + why));
+                    new Missing(false, "the last destination records could not be compared with the source's: " + why));
         }
     }
 }

@@ -71,10 +71,10 @@ final class TailComparison {
 
     private void onOutcome(PartitionFetch part, BatchProbe.Outcome outcome) {
         if (outcome instanceof BatchProbe.Outcome.NoAnswer none) {
-            failed.accept(part, "its last batch could not be compared with the source's: " + none.text());
+            failed.accept(part, "the last destination batch could not be compared with the source's: " + none.text());
         } else if (outcome instanceof BatchProbe.Outcome.Beyond
                 || (outcome instanceof BatchProbe.Outcome.Compared compared && compared.verdict() == Verdict.OTHER)) {
-            failed.accept(part, "its last batch differs from the source's");
+            failed.accept(part, "the last destination batch differs from the source's");
         }
         inFlight--;
         next();

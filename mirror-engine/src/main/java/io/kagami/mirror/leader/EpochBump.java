@@ -48,7 +48,7 @@ final class EpochBump {
                 },
                 failure -> {
                     if (part.action() == action) {
-                        String text = "raising the leader epoch failed: " + Texts.reason(failure);
+                        String text = "bumping the leader epoch failed: " + Texts.reason(failure);
                         boolean storage = Causes.of(failure) instanceof StorageFault;
                         part.failed(storage ? Failure.storage(text) : Failure.retryable(text));
                     }
@@ -63,7 +63,7 @@ final class EpochBump {
         raising = true;
         mirror.onLoop(mirror.local().raiseLeaderEpoch(part.id(), target), done -> raising = false, failure -> {
             raising = false;
-            part.note("the leader epoch could not be raised: " + Texts.reason(failure));
+            part.note("the leader epoch could not be bumped: " + Texts.reason(failure));
         });
     }
 }

@@ -306,7 +306,7 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
                     }
                 },
                 failure -> {
-                    note = "it could not be made writable: " + Texts.reason(failure);
+                    note = "the partition could not be made writable: " + Texts.reason(failure);
                     mirror.executor().after(RELEASE_RETRY_MS, () -> release(releasing));
                 });
     }
@@ -417,11 +417,12 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
         List<String> details = new ArrayList<>();
         PartitionState reported = states.reported();
         if (reported != null && reported.errorMessage() != null) {
-            details.add((reported.phase() == Phase.LOG_ALIGNMENT ? "it had failed: " : "") + reported.errorMessage());
+            details.add(
+                    (reported.phase() == Phase.LOG_ALIGNMENT ? "previous failure: " : "") + reported.errorMessage());
         }
         states.writeError().ifPresent(details::add);
         if (reportedPhase() == Phase.MIRRORING && !online) {
-            details.add("nothing is copied: its log cannot be written here, see the server's log");
+            details.add("not mirroring: the destination log is offline; see the server log");
         }
         stall.filter(reason -> reason != Stall.FAILED)
                 .ifPresent(reason -> details.add("no progress: " + reason.text()));

@@ -77,8 +77,8 @@ final class StateWriter {
 
     Optional<String> writeError() {
         return Optional.ofNullable(unstored)
-                .map(failed -> "its state " + failed.state().phase()
-                        + " cannot be stored and is tried again every second: " + failed.reason());
+                .map(failed -> "the partition state " + failed.state().phase()
+                        + " cannot be stored; retrying every second: " + failed.reason());
     }
 
     /** Decides the event with the state that the partition has after all earlier events. */
@@ -161,7 +161,7 @@ final class StateWriter {
                 .addKeyValue("mirror", mirror.name())
                 .addKeyValue("partition", id)
                 .addKeyValue("reason", Texts.reason(failure))
-                .log("A state could not be journalled; trying again");
+                .log("Failed to store a partition state; retrying");
         update(state, new Unstored(next, Texts.reason(failure)));
         mirror.executor().after(JOURNAL_RETRY_MS, () -> {
             proposing = false;

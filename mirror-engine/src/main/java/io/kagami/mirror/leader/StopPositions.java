@@ -52,7 +52,7 @@ final class StopPositions {
                 mirror.local().stopMarks(id, position.endOffset()),
                 marks -> then.accept(new StopReport(id, position, marks, null, before)),
                 failure -> then.accept(new StopReport(
-                        id, position, null, "its log cannot be read: " + Texts.reason(failure), before)));
+                        id, position, null, "the destination log cannot be read: " + Texts.reason(failure), before)));
     }
 
     private Optional<LastPosition> ofStop(String clusterId, MirrorPartition id, long stopId) {

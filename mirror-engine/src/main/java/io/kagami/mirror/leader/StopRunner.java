@@ -87,7 +87,7 @@ final class StopRunner {
             MirrorPartition id = part.id();
             Position log = local.position(id).orElse(null);
             if (log == null) {
-                part.note("the stop waits: its log takes no writes");
+                part.note("the stop is waiting for the destination log to accept writes");
                 mirror.executor().after(LOCAL_WAIT_MS, this::next);
                 return;
             }
@@ -145,7 +145,7 @@ final class StopRunner {
                 return;
             }
             sequence = sequence.failed();
-            part.note(sequence.step().doing() + " failed (" + sequence.attempts() + " times), trying again: "
+            part.note(sequence.step().doing() + " failed (" + sequence.attempts() + " times); retrying: "
                     + Texts.reason(failure));
             mirror.executor().after(sequence.pauseMs(mirror.executor().jitter()), this::next);
         }

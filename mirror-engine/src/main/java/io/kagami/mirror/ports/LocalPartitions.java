@@ -155,7 +155,8 @@ public interface LocalPartitions {
     }
 
     private static <T> CompletionStage<T> unsupported() {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException("not with these logs"));
+        return CompletableFuture.failedFuture(
+                new UnsupportedOperationException("this log implementation does not support the operation"));
     }
 
     /**

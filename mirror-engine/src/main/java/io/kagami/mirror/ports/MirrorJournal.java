@@ -40,7 +40,8 @@ public interface MirrorJournal {
     /** Once per stop id: completes with what is stored, which is the first that was given for this stop id. */
     default CompletionStage<LastPosition> putLastPosition(
             String sourceClusterId, Uuid topicId, int partition, LastPosition position) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException("no store of last positions"));
+        return CompletableFuture.failedFuture(
+                new UnsupportedOperationException("this journal does not store last mirrored positions"));
     }
 
     /**

@@ -262,8 +262,7 @@ public final class RunningMirrors implements MirrorEngine {
         }
         if (!journal.loaded().toCompletableFuture().isDone()) {
             answer.completeExceptionally(new Refused(
-                    Errors.COORDINATOR_LOAD_IN_PROGRESS.code(),
-                    "The states of the mirrors are still being read: try again."));
+                    Errors.COORDINATOR_LOAD_IN_PROGRESS.code(), "Mirror states are still loading; retry the request."));
             return answer;
         }
         entry.requests().add(answer);

@@ -72,7 +72,8 @@ public final class BatchProbe {
         mirror.onLoop(
                 mirror.local().lastBatch(id, below),
                 found -> found.ifPresentOrElse(ours -> ask(id, ours, 1, then), () -> then.accept(new Outcome.None())),
-                failure -> then.accept(new Outcome.NoAnswer("the local log cannot be read: " + Texts.reason(failure))));
+                failure -> then.accept(
+                        new Outcome.NoAnswer("the destination log cannot be read: " + Texts.reason(failure))));
     }
 
     private void ask(MirrorPartition id, ByteBuffer ours, int look, Consumer<Outcome> then) {
@@ -91,8 +92,8 @@ public final class BatchProbe {
                 // A log that ends at this offset looks like a lagging high watermark. The next offset tells them apart.
                 source.probes().read(id, next, ours.remaining(), beyond, failed);
             } else if (walk.batches() == 0) {
-                failed.accept(
-                        "bad data from the source: " + (walk.fault() == null ? "an incomplete batch" : walk.fault()));
+                failed.accept("invalid data from the source: "
+                        + (walk.fault() == null ? "an incomplete batch" : walk.fault()));
             } else {
                 Verdict verdict = SameRecords.judge(ours, batches.slice(batches.position(), walk.validBytes()));
                 if (verdict == Verdict.UNKNOWN && look < LOOKS) {

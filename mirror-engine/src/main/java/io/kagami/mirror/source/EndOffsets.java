@@ -50,9 +50,9 @@ public final class EndOffsets {
             if (!source.same(key)) {
                 ends.put(key, End.unknown("the topic was recreated on the source"));
             } else if (leader < 0) {
-                ends.put(key, End.unknown("it has no leader on the source"));
+                ends.put(key, End.unknown("the partition has no leader on the source"));
             } else {
-                ends.put(key, End.unknown("the source omitted it from ListOffsets"));
+                ends.put(key, End.unknown("the source omitted the partition from its ListOffsets response"));
                 byLeader.computeIfAbsent(leader, node -> new ArrayList<>()).add(key);
             }
         }

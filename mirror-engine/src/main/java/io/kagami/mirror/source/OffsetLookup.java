@@ -92,7 +92,8 @@ public final class OffsetLookup {
             for (int from = 0; from < all.size(); from += PARTITIONS_PER_REQUEST) {
                 List<Question> some = all.subList(from, Math.min(all.size(), from + PARTITIONS_PER_REQUEST));
                 if (e.getKey() < 0) {
-                    some.forEach(q -> q.then().accept(failed(Errors.LEADER_NOT_AVAILABLE, "it has no leader")));
+                    some.forEach(q -> q.then()
+                            .accept(failed(Errors.LEADER_NOT_AVAILABLE, "the partition has no leader on the source")));
                 } else {
                     askStarts(e.getKey(), some);
                 }

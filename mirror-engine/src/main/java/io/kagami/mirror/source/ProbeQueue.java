@@ -76,7 +76,7 @@ public final class ProbeQueue {
     void read(MirrorPartition id, long offset, int bytes, Consumer<PartitionData> ok, Consumer<String> failed) {
         SourceCluster.Leader leader = source.leader(id.topic(), id.partition());
         if (leader.node() < 0) {
-            failed.accept("it has no leader");
+            failed.accept("the partition has no leader on the source");
             return;
         }
         SourceKey key = new SourceKey(id.topic(), source.topicId(id.topic()), id.partition());
@@ -230,7 +230,7 @@ public final class ProbeQueue {
                 waiting.add(read);
             } else {
                 read.failed()
-                        .accept("a quota of the source has not let a batch of " + read.bytes() + " bytes pass for "
+                        .accept("a source quota has blocked a batch of " + read.bytes() + " bytes for "
                                 + THROTTLED_MS_MAX / 1000 + " s; raise the mirror's consumer_byte_rate on the source");
             }
         }

@@ -266,7 +266,7 @@ public final class SourceCluster {
                 .addKeyValue("mirror", mirror.name())
                 .addKeyValue("pinned", pinned)
                 .addKeyValue("found", clusterId)
-                .log("The source is another cluster; nothing is appended any more");
+                .log("The source cluster ID does not match the pinned ID; mirroring is halted");
         onForeign.accept(clusterId);
         return false;
     }
@@ -382,9 +382,9 @@ public final class SourceCluster {
         int before = leader(topic, partition).epoch();
         topics.get(topic).leaders().put(partition, lower.told());
         fallen.get(topic).remove(partition);
-        return Optional.of("the source's leader epoch fell from " + before + " to "
-                + lower.told().epoch() + ", as when it is restored from a backup; nothing more is appended. Recover"
-                + " compares the logs by the epochs that there are now");
+        return Optional.of("the source leader epoch decreased from " + before + " to "
+                + lower.told().epoch() + ", which can happen after a restore from backup; mirroring is halted. Use "
+                + "--recover to compare the logs by their current epochs");
     }
 
     /** A broker said who leads now; false when that is no news. */
@@ -433,7 +433,7 @@ public final class SourceCluster {
         itself = false;
         answeredAtMs = mirror.executor().elapsedMs();
         if (unreachableSinceMs >= 0) {
-            LOG.atInfo().addKeyValue("mirror", mirror.name()).log("The source answers again");
+            LOG.atInfo().addKeyValue("mirror", mirror.name()).log("The connection to the source is restored");
             faults.forgetBrokers();
         }
         unreachableSinceMs = -1;
@@ -447,14 +447,15 @@ public final class SourceCluster {
             LOG.atWarn()
                     .addKeyValue("mirror", mirror.name())
                     .addKeyValue("reason", Texts.reason(why))
-                    .log("The source is unreachable; mirroring goes on when it is back");
+                    .log("No connection to the source; retrying");
         }
         unreachableWhy = Texts.reason(why);
     }
 
     private String itselfText() {
-        return "the source is this very cluster (id " + mirror.cluster().clusterId() + "), and a cluster cannot mirror"
-                + " itself: delete the mirror and create it with the address of the source";
+        return "the source is the destination cluster itself (ID "
+                + mirror.cluster().clusterId()
+                + "), and a cluster cannot mirror itself; delete the mirror and create it with the address of the source";
     }
 
     public boolean isReachable() {
@@ -470,7 +471,8 @@ public final class SourceCluster {
             return itselfText();
         }
         if (unreachableSinceMs >= 0) {
-            return "source unreachable since " + Instant.ofEpochMilli(unreachableSinceMs) + ": " + unreachableWhy;
+            return "no connection to the source since " + Instant.ofEpochMilli(unreachableSinceMs) + ": "
+                    + unreachableWhy;
         }
         if (answeredAtMs < 0) {
             return "connecting";

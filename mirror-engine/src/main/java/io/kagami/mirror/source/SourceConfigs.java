@@ -134,7 +134,10 @@ public final class SourceConfigs {
     }
 
     private static Problem unreadable(String topic, String reason) {
-        return new Problem(topic, "the source's topic configs cannot be read (" + reason + "), what is set here stays");
+        return new Problem(
+                topic,
+                "the source's topic configs cannot be read (" + reason
+                        + "); the destination keeps its current configs");
     }
 
     private static EffectiveConfigs configsOf(DescribeConfigsResult result) {

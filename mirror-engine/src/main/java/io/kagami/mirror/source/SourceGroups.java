@@ -109,7 +109,7 @@ public final class SourceGroups {
                         .sorted(Comparator.comparingInt(Node::id))
                         .toList();
         if (nodes.isEmpty() && !query.selected().isEmpty()) {
-            problem("no broker of the source is known yet");
+            problem("no source broker is known yet");
         }
         Runnable rest = query.stable() ? () -> readListed(this::readMissing) : this::readMissing;
         Windows.run(nodes, REQUESTS_IN_FLIGHT, this::connect, () -> readListed(rest));
@@ -134,7 +134,7 @@ public final class SourceGroups {
     }
 
     private void notListed(int node, String reason) {
-        problem("broker " + node + " of the source does not list its groups: " + reason);
+        problem("source broker " + node + " did not list its groups: " + reason);
     }
 
     private void readListed(Runnable done) {
@@ -254,7 +254,7 @@ public final class SourceGroups {
                     next.run();
                 },
                 failure -> {
-                    problem("broker " + connection.node().id() + " of the source does not return group offsets: "
+                    problem("source broker " + connection.node().id() + " did not return group offsets: "
                             + Texts.reason(failure));
                     next.run();
                 });

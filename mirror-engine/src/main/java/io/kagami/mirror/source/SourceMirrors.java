@@ -138,8 +138,7 @@ public final class SourceMirrors {
                     } else {
                         tell(
                                 some,
-                                Answer.failed(
-                                        "the source could not be asked for its mirrors: " + Texts.reason(failure)));
+                                Answer.failed("the request for the source's mirrors failed: " + Texts.reason(failure)));
                     }
                 });
     }
@@ -157,7 +156,7 @@ public final class SourceMirrors {
             body = (DescribeClusterMirrorsResponse) ((PrivateMessage) reply.body()).body();
         }
         if (body.errorCode() != 0) {
-            return Answer.failed("the source did not tell its mirrors: "
+            return Answer.failed("the source did not list its mirrors: "
                     + Errors.forCode(body.errorCode()).name() + ": " + body.errorMessage());
         }
         if (!source.trusted(body.clusterId())) {

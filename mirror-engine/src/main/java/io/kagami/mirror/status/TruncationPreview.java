@@ -22,7 +22,7 @@ public record TruncationPreview(
     /** The offsets [from, end) of one partition. */
     public record Range(int partition, long from, long end, String detail) {
         public String text() {
-            return "partition " + partition + ": " + (end - from) + " local offsets, [" + from + ", " + end + ")"
+            return "partition " + partition + ": " + (end - from) + " destination offsets, [" + from + ", " + end + ")"
                     + detail;
         }
     }

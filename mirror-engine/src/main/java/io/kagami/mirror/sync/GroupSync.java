@@ -399,8 +399,8 @@ final class GroupSync {
             mirror.meters().groups(groupCount, skipped.size());
             done.with(Outcome.of(
                     problems.error(),
-                    List.of(groupCount + " groups of the source have offsets for these topics, " + offsetCount
-                            + " offsets were committed in the last round")));
+                    List.of(groupCount + " source groups have offsets for these topics; " + offsetCount
+                            + " offsets were committed in the last sync")));
         }
     }
 }

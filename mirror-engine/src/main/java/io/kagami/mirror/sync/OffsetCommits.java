@@ -78,7 +78,7 @@ final class OffsetCommits {
                     .addKeyValue("partition", entry.change().partition().partition())
                     .addKeyValue("from", entry.change().expected())
                     .addKeyValue("to", entry.change().offset())
-                    .log("A committed offset was moved back");
+                    .log("Rewound a committed offset");
         }
         entry.applied().accept(applied);
     }

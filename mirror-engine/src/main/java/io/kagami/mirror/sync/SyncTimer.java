@@ -138,7 +138,7 @@ final class SyncTimer {
                     .addKeyValue("mirror", mirror.name())
                     .addKeyValue("sync", name)
                     .addKeyValue("reason", outcome.error())
-                    .log("A sync of the mirror could not do all; it is tried again, data goes on");
+                    .log("A mirror sync failed and will be retried; record mirroring continues");
         }
         if (!waiting.isEmpty()) {
             mirror.executor().post(() -> {

@@ -71,7 +71,7 @@ public final class TopicOverrides {
                 usable.put(change.key(), change.value());
             } else {
                 note(Printable.text("topic " + topic + ": override " + change.key() + "=" + change.value()
-                        + " was left out: " + change.why()));
+                        + " was not synced: " + change.why()));
             }
         }
         return usable;

@@ -88,7 +88,7 @@ class DecisionTablesTest {
         assertThat(offsets(10, 50, 3, 0, new EpochAnswer(-1, -1), 2))
                 .isInstanceOfSatisfying(Verdict.Failed.class, f -> {
                     assertThat(f.failure().permanent()).isTrue();
-                    assertThat(f.failure().text()).contains("does not know epoch 3");
+                    assertThat(f.failure().text()).contains("has no end offset for leader epoch 3");
                 });
     }
 
@@ -229,8 +229,8 @@ class DecisionTablesTest {
     @CsvSource({
         "3, 10, 100, 3, 10, 100, ''",
         "3, 10, 100, 3, 20, 200, ''",
-        "3, 10, 100, 3, 9, 200, log start went back from 10 to 9 under leader epoch 3",
-        "3, 10, 100, 3, 10, 99, end went back from 100 to 99 under leader epoch 3",
+        "3, 10, 100, 3, 9, 200, log start offset decreased from 10 to 9 in leader epoch 3",
+        "3, 10, 100, 3, 10, 99, end offset decreased from 100 to 99 in leader epoch 3",
         "3, 10, 100, 3, -1, -1, ''",
         "3, 10, 100, 4, 0, 50, ''",
         "-1, -1, -1, 3, 0, 0, ''",

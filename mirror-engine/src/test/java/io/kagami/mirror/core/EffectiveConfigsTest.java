@@ -54,8 +54,8 @@ class EffectiveConfigsTest {
         "retention.ms=100 segment.bytes=5, true, ''",
         "compression.type=lz4, true, compression.type is lz4 on the source and producer on the destination",
         "retention.ms=200, false, retention.ms is 200 on the source and 100 on the destination",
-        "retention.ms=bad, false, retention.ms=bad of the source is left out: invalid",
-        "retention.ms=5, true, held: retention.ms would go from 100 to 5 and may remove records here",
+        "retention.ms=bad, false, retention.ms=bad on the source is not synced: invalid",
+        "retention.ms=5, true, held: retention.ms would change from 100 to 5 and may delete destination records",
     })
     void differencesAreNamedAndUnappliedRetentionSuspendsCleaning(String inherited, boolean mayClean, String expected) {
         EffectiveConfigs source = EffectiveConfigs.of(configs(inherited), Set.of());

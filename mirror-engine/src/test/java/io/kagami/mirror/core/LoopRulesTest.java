@@ -38,7 +38,7 @@ class LoopRulesTest {
         assertThat(loop.isPresent()).isEqualTo(names != null);
         loop.ifPresent(failure -> {
             assertThat(failure.permanent()).isTrue();
-            assertThat(failure.text()).contains(names).contains("topic t").contains("nothing was cut");
+            assertThat(failure.text()).contains(names).contains("topic t").contains("nothing was truncated");
         });
     }
 

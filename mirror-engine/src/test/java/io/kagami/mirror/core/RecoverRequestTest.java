@@ -3,6 +3,7 @@ package io.kagami.mirror.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -35,5 +36,18 @@ class RecoverRequestTest {
 
     private static PartitionState state(Phase phase) {
         return new PartitionState(phase, 5, null, 0, null, 8);
+    }
+
+    @Test
+    void aStoredRecopyIsRecognizedInEitherWording() {
+        assertThat(Lifecycle.awaitsRecopy(failedWith("the partition is being recopied at an operator's request")))
+                .isTrue();
+        assertThat(Lifecycle.awaitsRecopy(failedWith("it is copied anew, as an operator asked")))
+                .isTrue();
+        assertThat(Lifecycle.awaitsRecopy(failedWith("another failure"))).isFalse();
+    }
+
+    private static PartitionState failedWith(String error) {
+        return new PartitionState(Phase.FAILED, 3, Phase.FAILED, 1, error);
     }
 }

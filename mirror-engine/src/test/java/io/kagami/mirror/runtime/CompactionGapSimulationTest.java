@@ -102,7 +102,7 @@ class CompactionGapSimulationTest {
         assertThat(here.batches.keySet()).isEqualTo(log.history.keySet());
         assertThat(world.broker.restarts).isEqualTo(1);
         assertThat(world.ledger.entries.values()).hasSize(2).anySatisfy(entry -> {
-            assertThat(entry.action()).contains("copied from the source anew");
+            assertThat(entry.action()).contains("mirror it again from the source");
             assertThat(entry.firstOffset()).isZero();
             assertThat(entry.lastOffset()).isEqualTo(end - 1);
             assertThat(entry.salvaged()).isNotNull();
@@ -144,8 +144,8 @@ class CompactionGapSimulationTest {
         CompletableFuture<List<TopicResult>> recovered = world.recover("t0");
         world.run(1000);
         assertThat(recovered.join())
-                .allMatch(result ->
-                        result.errorCode() == 0 && result.errorMessage().startsWith("it is paused and stays as it is"));
+                .allMatch(result -> result.errorCode() == 0
+                        && result.errorMessage().startsWith("the topic is paused and was not changed"));
         world.command(Desired.MIRRORING, "t0");
         world.run(1000);
         refused = world.start(Set.of(Permit.RECOPY), "t0");
@@ -214,6 +214,6 @@ class CompactionGapSimulationTest {
     }
 
     private boolean mayHoldDeletedKeys() {
-        return world.status("t0").details().stream().anyMatch(detail -> detail.contains("may hold deleted keys"));
+        return world.status("t0").details().stream().anyMatch(detail -> detail.contains("may contain deleted keys"));
     }
 }

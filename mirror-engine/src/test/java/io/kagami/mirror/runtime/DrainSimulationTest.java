@@ -61,9 +61,9 @@ class DrainSimulationTest {
     @Test
     void aDrainUnderAQuotaCountsWhatIsMissingAndWaitsForIt() {
         throttle();
-        String missing = produce() + " records are not copied";
+        String missing = produce() + " records are not mirrored";
         assertThat(stop(10_000, () -> {}, Permit.DRAIN).topics().get(0).errorMessage())
-                .contains("not drained in 10 s", missing);
+                .contains("not drained within 10 s", missing);
         MirrorResponse response = stop(
                 90_000,
                 () -> {
@@ -145,7 +145,7 @@ class DrainSimulationTest {
         assertThat(describe().sourceStatus()).contains("no progress in t0-0: a source quota");
         assertThat(gauge("stalled.partitions", "reason", "throttled")).isOne();
         assertThat(gauge("lag")).isEqualTo((double) missing);
-        assertThat(stop(0, () -> {}).topics().get(0).errorMessage()).startsWith(missing + " record");
+        assertThat(stop(0, () -> {}).topics().get(0).errorMessage()).startsWith("lag " + missing + " as of");
     }
 
     @Test
@@ -160,7 +160,7 @@ class DrainSimulationTest {
         }
         assertThat(describe().sourceStatus()).contains("missing ACL", "no progress");
         assertThat(stop(0, () -> {}, Permit.FORCE).topics().get(0).errorMessage())
-                .doesNotStartWith("0 records");
+                .doesNotStartWith("lag 0");
     }
 
     @Test
@@ -222,7 +222,7 @@ class DrainSimulationTest {
         world.run(10_000);
         assertThat(describe().topics().get(0).partitions().get(0).sourceOffset())
                 .isEqualTo(log.end);
-        assertThat(stop(0, () -> {}).topics().get(0).errorMessage()).contains(missing + " record");
+        assertThat(stop(0, () -> {}).topics().get(0).errorMessage()).contains("lag " + missing + " as of");
     }
 
     @Test

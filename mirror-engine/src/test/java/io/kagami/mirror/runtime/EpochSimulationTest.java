@@ -58,7 +58,7 @@ class EpochSimulationTest {
         world.run(20_000);
         assertThat(state().phase()).isEqualTo(Phase.FAILED);
         assertThat(state().retryAttempt()).isEqualTo(-1);
-        assertThat(state().errorMessage()).contains("jumped to " + log.epoch, "recovered");
+        assertThat(state().errorMessage()).contains("jumped to " + log.epoch, "--recover");
         assertThat(here().end).isEqualTo(end);
         world.recover("t0");
         world.run(20_000);
@@ -75,7 +75,7 @@ class EpochSimulationTest {
         for (int i = 0; i < 2; i++) {
             world.run(20_000);
             assertThat(state().phase()).isEqualTo(Phase.FAILED);
-            assertThat(state().errorMessage()).contains("above the largest that is followed");
+            assertThat(state().errorMessage()).contains("exceeds the supported maximum");
             assertThat(here().end).isEqualTo(end);
             world.recover("t0");
         }
@@ -99,11 +99,11 @@ class EpochSimulationTest {
         world.run(20_000);
         assertThat(state().phase()).isEqualTo(Phase.FAILED);
         assertThat(state().retryAttempt()).isEqualTo(-1);
-        assertThat(state().errorMessage()).contains("fell from " + before + " to " + log.epoch);
+        assertThat(state().errorMessage()).contains("decreased from " + before + " to " + log.epoch);
         assertThat(here().end).isEqualTo(end);
         world.recover("t0");
         world.run(20_000);
-        assertThat(state().errorMessage()).as("now the logs are compared").doesNotContain("fell");
+        assertThat(state().errorMessage()).as("now the logs are compared").doesNotContain("decreased");
         assertThat(here().end).isEqualTo(end);
     }
 
@@ -127,7 +127,7 @@ class EpochSimulationTest {
         assertThat(state().phase()).isEqualTo(Phase.FAILED);
         assertThat(state().retryAttempt()).isEqualTo(-1);
         assertThat(state().errorMessage())
-                .contains("from offset " + common + " on the source has other records in the same leader epoch");
+                .contains("from offset " + common + " the source has different records in the same leader epoch");
         assertThat(here().end).as("nothing was cut").isEqualTo(end);
         world.recover("t0", Permit.TRUNCATE_LOCAL);
         world.run(20_000);

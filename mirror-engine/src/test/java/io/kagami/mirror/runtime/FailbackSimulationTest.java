@@ -76,7 +76,8 @@ class FailbackSimulationTest {
         world.groups.groups.put("g", offsets);
         TopicResult refused = start();
         assertThat(refused.errorCode()).isNotZero();
-        assertThat(refused.errorMessage()).contains((end - common) + " local offsets", "[" + common + ", " + end + ")");
+        assertThat(refused.errorMessage())
+                .contains((end - common) + " destination offsets", "[" + common + ", " + end + ")");
         assertThat(world.broker.logs.get(id).end).isEqualTo(end);
 
         assertThat(start(Permit.TRUNCATE_LOCAL).errorCode()).isZero();
@@ -219,7 +220,7 @@ class FailbackSimulationTest {
         offsets.put(new At("t0", 0), new Committed(batch.base() + 1, -1, ""));
         world.groups.groups.put("g", offsets);
         String range = "[" + batch.base() + ", " + end + ")";
-        assertThat(start().errorMessage()).contains((end - batch.base()) + " local offsets", range);
+        assertThat(start().errorMessage()).contains((end - batch.base()) + " destination offsets", range);
         assertThat(start(Permit.TRUNCATE_LOCAL).errorCode()).isZero();
         world.run(10_000);
         world.assertEqual();

@@ -83,7 +83,7 @@ class LiveConfigSimulationTest {
 
         CompletableFuture<List<TopicResult>> again = world.command(Desired.MIRRORING, "t1");
         world.run(1000);
-        assertThat(again.join()).extracting(TopicResult::errorMessage).containsExactly("it was not paused");
+        assertThat(again.join()).extracting(TopicResult::errorMessage).containsExactly("the topic was not paused");
     }
 
     @Test

@@ -145,7 +145,7 @@ class LoopSimulationTest {
             var state = site.broker.states.get(new MirrorPartition("m", "t0", topicId, 0));
             assertThat(state.phase()).as(at).isEqualTo(Phase.FAILED);
             assertThat(state.retryAttempt()).as(at).isEqualTo(-1);
-            assertThat(state.errorMessage()).as(at).contains(path).contains("nothing was cut");
+            assertThat(state.errorMessage()).as(at).contains(path).contains("nothing was truncated");
             assertThat(site.broker.restarts).as(at).isLessThanOrEqualTo(1);
         }
 
@@ -251,7 +251,8 @@ class LoopSimulationTest {
         world.site("B").served.mirrors =
                 asked -> new DescribeClusterMirrorsResponse((short) 29, "no right to see it", List.of());
         TopicResult refused = world.start("A");
-        assertThat(refused.errorMessage()).contains("is not known", "TOPIC_AUTHORIZATION_FAILED", "no right to see it");
+        assertThat(refused.errorMessage())
+                .contains("could not be completed", "TOPIC_AUTHORIZATION_FAILED", "no right to see it");
         assertThat(world.site("A").broker.topics).isEmpty();
     }
 
@@ -287,7 +288,7 @@ class LoopSimulationTest {
         ask.run();
         world.run(5000);
         assertThat(answers.get(2).ok()).isFalse();
-        assertThat(answers.get(2).failure()).contains("could not be asked", "refused");
+        assertThat(answers.get(2).failure()).contains("the request for the source's mirrors failed", "refused");
     }
 
     @Test

@@ -177,11 +177,11 @@ class MirrorSimulationTest {
         CompletableFuture<List<TopicResult>> started = world.start("t0");
         world.run(10_000);
         assertThat(started).isCompletedExceptionally();
-        assertThatThrownBy(started::join).hasMessageContaining("this very cluster");
+        assertThatThrownBy(started::join).hasMessageContaining("the destination cluster itself");
         assertThat(world.describe(false).sourceStatus())
-                .startsWith("the source is this very cluster")
+                .startsWith("the source is the destination cluster itself")
                 .contains("delete the mirror and create it with the address of the source")
-                .doesNotContain("unreachable");
+                .doesNotContain("no connection");
         assertThat(world.broker.topic("t0")).isEmpty();
     }
 
@@ -199,7 +199,7 @@ class MirrorSimulationTest {
         assertThat(world.broker.states).hasSize(1);
         world.broker.states.values().forEach(state -> {
             assertThat(state.phase()).isEqualTo(Phase.FAILED);
-            assertThat(state.errorMessage()).contains("created anew");
+            assertThat(state.errorMessage()).contains("recreated");
         });
     }
 
@@ -224,7 +224,7 @@ class MirrorSimulationTest {
             world.run(20_000);
             world.broker.states.values().forEach(state -> {
                 assertThat(state.retryAttempt()).isEqualTo(-1);
-                assertThat(state.errorMessage()).contains("created anew", "delete the topic here");
+                assertThat(state.errorMessage()).contains("recreated", "delete the destination topic");
             });
             assertThat(world.broker.logs.values()).singleElement().satisfies(log -> {
                 assertThat(log.end).isEqualTo(end);
@@ -403,7 +403,7 @@ class MirrorSimulationTest {
                 .extracting(PartitionState::phase)
                 .containsExactly(Phase.ULE_RECOVERY);
         assertThat(world.describe(true).topics().get(0).partitions().get(0).errorMessage())
-                .contains("waiting until all assigned replicas", "not yet on broker 2");
+                .contains("waiting until all assigned replicas", "still waiting for broker 2");
         world.broker.follower(2, true);
         world.run(10_000);
         world.assertEqual();

@@ -162,7 +162,7 @@ class MutantTest {
                     3,
                     in(
                             "mirror/coordinator/MirrorCommands",
-                            "TopicResults.invalidState(topic.name(), \"it is stopped\")",
+                            "TopicResults.invalidState(topic.name(), \"the topic is stopped\")",
                             "TopicResults.ok(topic.name())")),
             mutant(
                     "committed offsets are bound by the log end",

@@ -157,7 +157,7 @@ class OutageSimulationTest {
         world.run(10_000);
         assertThat(world.status("t0").phase()).isEqualTo(Phase.MIRRORING);
         assertThat(only(world).state()).isEqualTo("FAILED");
-        assertThat(only(world).errorMessage()).contains("its state FAILED cannot be stored", "not proposed");
+        assertThat(only(world).errorMessage()).contains("partition state FAILED cannot be stored", "not proposed");
         assertThat(failed(world)).isEqualTo(1);
         world.broker.journal = usual;
         world.run(10_000);
@@ -189,7 +189,7 @@ class OutageSimulationTest {
         }
         assertUnfailed(world);
         assertThat(world.broker.states.values()).allMatch(state -> state.phase() == Phase.MIRRORING);
-        assertThat(described(world).sourceStatus()).contains("source unreachable since 1970-01-01T00:1");
+        assertThat(described(world).sourceStatus()).contains("no connection to the source since 1970-01-01T00:1");
         assertThat(described(world).topics().get(0).partitions()).allMatch(p -> p.lag() == -1);
         List<Long> asked = world.source.refusedAtMs;
         for (int i = 1; i < asked.size(); i++) {
@@ -209,8 +209,7 @@ class OutageSimulationTest {
         World world = mirrored(16, 1);
         world.broker.logs.values().iterator().next().offlineUntil = Long.MAX_VALUE;
         assertThat(described(world).sourceStatus())
-                .startsWith(
-                        "connected; nothing is copied to logs that cannot be written here, see the server's log: t");
+                .startsWith("connected; not mirroring because the destination log is offline (see the server log): t");
         world.broker.logs.values().forEach(log -> log.offlineUntil = 0);
         assertThat(described(world).sourceStatus()).isEqualTo("connected");
     }
@@ -231,7 +230,7 @@ class OutageSimulationTest {
                 (connections * (minutes * 60 / 5 + 1)));
         assertThat(world.client.fetching).as("connections that were needed").hasSize(connections);
         assertUnfailed(world);
-        assertThat(described(world).sourceStatus()).contains("slowed down by a quota of the source");
+        assertThat(described(world).sourceStatus()).contains("throttled by a source quota");
         world.assertEqual();
         world.source.throttleMs = 0;
         world.run(10_000);

@@ -299,6 +299,18 @@ class RetentionSimulationTest {
         assertThat(world.phase("_confluent-metrics")).isEqualTo(Phase.MIRRORING);
         assertThat(world.mirror.coordinator().notes())
                 .containsExactly(
-                        "_confluent-metrics: named like a vendor's internal topic; to leave such topics out, set topics.exclude=__.*,_confluent.*,_redpanda.*");
+                        "_confluent-metrics: named like a vendor's internal topic; to exclude such topics, set topics.exclude=__.*,_confluent.*,_redpanda.*");
+    }
+
+    @Test
+    void kafkasInternalTopicIsSkippedSilentlyWithACustomExclusion() {
+        world.configs.put("topics.include", ".*");
+        world.configs.put("topics.exclude", "pii-.*");
+        world.source.create("__consumer_offsets", 1);
+        world.source.create("__mine", 1);
+        begin();
+        assertThat(world.phase("__mine")).isEqualTo(Phase.MIRRORING);
+        assertThat(world.broker.topics).doesNotContainKey("__consumer_offsets");
+        assertThat(world.mirror.coordinator().notes()).isEmpty();
     }
 }

@@ -177,7 +177,10 @@ final class SimSource {
                     SimSourceLog log = topic.partitions.get(p);
                     infos.add(new PartitionInfo(p, (short) 0, log.leader, log.epoch - staleEpochs));
                 }
-                told.put(name, new ClusterMetadata.Topic(name, topic.id, false, metadataError.code(), infos));
+                told.put(
+                        name,
+                        new ClusterMetadata.Topic(
+                                name, topic.id, name.equals("__consumer_offsets"), metadataError.code(), infos));
             }
         });
         return new ClusterMetadata(clusterId, 1, nodes, told, staleEpochs == 0);

@@ -86,7 +86,7 @@ class StopSimulationTest {
         long missing = world.source.topics.get("t1").partitions.get(0).end - told.lastMirroredOffset();
         assertThat(told.recordsBehind()).isEqualTo(missing);
         assertThat(ReceiptText.line(receipt))
-                .startsWith(missing + " records behind")
+                .startsWith("lag " + missing + " as of")
                 .contains("measured after the stop");
     }
 
@@ -98,9 +98,9 @@ class StopSimulationTest {
         world.run(3000);
         assertThat(stopped(world).sourceSilent()).isTrue();
         assertThat(ReceiptText.line(world.ledger.receipts.values().iterator().next()))
-                .startsWith("everything that the source had ")
-                .contains("is missing and not counted")
-                .doesNotContain("0 records");
+                .startsWith("lag at failover unknown: all records that the source had ")
+                .contains("are missing and not counted")
+                .doesNotContain("0 records", "lag 0");
     }
 
     @Test
@@ -118,7 +118,7 @@ class StopSimulationTest {
         assertThat(refused.join())
                 .as("what was here before is in files, and part of it would be promoted")
                 .allMatch(result -> result.errorCode() != 0
-                        && result.errorMessage().contains("copied anew")
+                        && result.errorMessage().contains("being recopied")
                         && result.errorMessage().contains("kagami ledger --mirror m"));
         assertThat(stopped(world).msBehind()).isEqualTo(-1);
     }
@@ -139,7 +139,7 @@ class StopSimulationTest {
         world.run(40_000);
         assertThat(answer.join())
                 .allMatch(result ->
-                        result.errorCode() == 0 && result.errorMessage().startsWith("0 records behind"));
+                        result.errorCode() == 0 && result.errorMessage().startsWith("lag 0 as of"));
         assertStopped(world, "t1");
     }
 
@@ -229,7 +229,7 @@ class StopSimulationTest {
                 world.run(20_000);
                 assertThat(again.join())
                         .extracting(TopicResult::errorMessage)
-                        .allMatch(text -> text.startsWith("it was stopped already, at "));
+                        .allMatch(text -> text.startsWith("the topic was already stopped at "));
                 assertThat(world.source.topics.keySet()).containsExactly("t0", "t1");
                 assertStopped(world, "t0", "t1");
                 before.forEach((id, end) -> {
@@ -353,7 +353,7 @@ class StopSimulationTest {
                         .contains("force");
             } else {
                 assertThat(result.errorCode()).isZero();
-                assertThat(result.errorMessage()).contains("how many records are missing is not known");
+                assertThat(result.errorMessage()).contains("lag unknown");
             }
         });
         assertThat(world.broker.topics.get("t1").desired()).isEqualTo(Desired.MIRRORING);
@@ -376,7 +376,7 @@ class StopSimulationTest {
         world.run(10_000);
         assertThat(answer.join())
                 .extracting(TopicResult::errorMessage)
-                .allMatch(text -> text.startsWith("0 records behind") && text.contains("drained"));
+                .allMatch(text -> text.startsWith("lag 0 as of") && text.contains("drained"));
         assertStopped(world, "t0", "t1");
     }
 
@@ -416,8 +416,8 @@ class StopSimulationTest {
                 .allMatch(result -> result.errorCode() == 0)
                 .extracting(TopicResult::errorMessage)
                 .as("what the source got meanwhile is not known")
-                .allMatch(text -> text.startsWith("how many records are missing is not known")
-                        && text.contains("it had failed: ")
+                .allMatch(text -> text.startsWith("lag unknown")
+                        && text.contains("failed before the stop: ")
                         && text.contains("another-cluster"));
         assertStopped(world, "t0", "t1");
     }
@@ -437,7 +437,7 @@ class StopSimulationTest {
         world.run(10_000);
         assertThat(answer.join()).allSatisfy(result -> {
             assertThat(result.errorCode()).as(result.errorMessage()).isZero();
-            assertThat(result.errorMessage()).contains("it had failed: ");
+            assertThat(result.errorMessage()).contains("failed before the stop: ");
         });
         assertStopped(world, "t1");
     }
@@ -475,7 +475,7 @@ class StopSimulationTest {
         answer = world.stop(Set.of(Permit.DRAIN), "t0");
         world.run(100);
         assertThat(answer.join())
-                .allMatch(result -> result.errorMessage().contains("nothing is copied any more")
+                .allMatch(result -> result.errorMessage().contains("mirroring has failed")
                         && result.errorMessage().contains("another-cluster"));
     }
 }

@@ -241,7 +241,7 @@ class SyncSimulationTest {
         assertThat(world.sync("configs").state()).isEqualTo("FAILED");
         assertThat(world.sync("configs").errorMessage())
                 .contains("TOPIC_AUTHORIZATION_FAILED")
-                .contains("what is set here stays");
+                .contains("the destination keeps its current configs");
         assertThat(world.sync("configs").lastSuccessAgoMs()).isEqualTo(-1);
         assertThat(world.sync("groups").state()).isEqualTo("OK");
         assertThat(world.committed("g", 0)).isEqualTo(1);

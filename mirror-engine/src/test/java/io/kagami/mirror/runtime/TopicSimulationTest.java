@@ -43,7 +43,7 @@ class TopicSimulationTest {
         world.startMirror();
         world.run(3000);
         here("promoted-1", world.source.topics.get("promoted-1").id, "n", Desired.STOPPED);
-        assertThat(start("promoted.*").errorMessage()).contains("stopped topic is started by its full name only");
+        assertThat(start("promoted.*").errorMessage()).contains("to start a stopped topic, give its full name");
         assertThat(world.broker.topics.get("promoted-1").mirror()).isEqualTo("n");
         for (Desired to : Desired.values()) {
             CompletableFuture<List<TopicResult>> answer = world.command(to, "nothing.*");
@@ -136,7 +136,7 @@ class TopicSimulationTest {
             world.source.produce(anew.partitions.get(0));
         }
         world.run(10_000);
-        assertThat(state().errorMessage()).contains("created anew", anew.id.toString());
+        assertThat(state().errorMessage()).contains("recreated", anew.id.toString());
         assertThat(here().end).isEqualTo(end);
         assertInLedger(end);
         // a command that lets it go on says at once that it does not
@@ -152,7 +152,7 @@ class TopicSimulationTest {
                 assertThat(result.errorCode())
                         .as(result.errorMessage())
                         .isEqualTo(MirrorError.INVALID_CLUSTER_MIRROR_STATE.code());
-                assertThat(result.errorMessage()).contains("partition 0 (", "created anew");
+                assertThat(result.errorMessage()).contains("partition 0 (", "recreated");
             });
         }
     }
@@ -179,7 +179,7 @@ class TopicSimulationTest {
     private void assertFoundOut(long end, String why) {
         assertThat(state().phase()).isEqualTo(Phase.FAILED);
         assertThat(state().retryAttempt()).as("for good").isNegative();
-        assertThat(state().errorMessage()).contains("created anew", why);
+        assertThat(state().errorMessage()).contains("recreated", why);
         assertThat(here().end).as("nothing of it is appended").isEqualTo(end);
         assertInLedger(end);
     }
@@ -193,6 +193,6 @@ class TopicSimulationTest {
         SimSourceLog anew = anew(log.epoch);
         anew.leader = log.leader;
         world.run(10_000);
-        assertFoundOut(end, "its log start went back from " + log.start + " to 0");
+        assertFoundOut(end, "its log start offset decreased from " + log.start + " to 0");
     }
 }
