@@ -96,10 +96,10 @@ class ConfigurationFilesIT {
                         .ok()
                         .err())
                 .contains(
-                        "pii-* matches no topic",
+                        "pii-* matches no source topic",
                         "did you mean pii-.*?",
                         "read as shardd+; write \\\\d",
-                        "\"billing\" matches no group of the source");
+                        "\"billing\" matches no source group");
     }
 
     @Test

@@ -135,7 +135,7 @@ class DataPolicyIT extends OnScriptedSource {
         becomes(0, p -> p.destinationOffset() > 3);
         assertThat(described(0).destinationOffset()).isLessThan(203);
         Eventually.succeeds(SOON, () -> assertThat(operator.describe(mirror).sourceStatus())
-                .contains("slowed down by throttle.rate or mirror.replication.throttled.rate"));
+                .contains("throttled by throttle.rate or mirror.replication.throttled.rate"));
         configure("brokers", "1", "--delete-config", "mirror.replication.throttled.rate");
         mirrored();
     }
@@ -155,7 +155,7 @@ class DataPolicyIT extends OnScriptedSource {
             topic.log(1).append(1);
         });
         MirrorPartitionDescription failed = becomes(0, OnScriptedSource::failedForGood);
-        assertThat(failed.errorMessage()).contains("would cut 2 offsets, [3, 5)", "nothing was cut");
+        assertThat(failed.errorMessage()).contains("would truncate 2 offsets, [3, 5)", "nothing was truncated");
         assertThat(failed.destinationOffset()).isEqualTo(5);
         becomes(1, p -> isMirroring(p) && p.destinationOffset() == 4);
     }

@@ -317,7 +317,7 @@ class DisasterIT {
             Cli.Result refused = step("kagami mirrors --start --mirror back --topics orders", old);
             if (lost.values().stream().anyMatch(list -> !list.isEmpty())) {
                 assertThat(refused.exitCode()).isEqualTo(1);
-                assertThat(refused.err()).contains("local records would be cut", ", written from 2");
+                assertThat(refused.err()).contains("destination records would be truncated", ", written from 2");
                 assertThat(Eventually.ends(old.bootstrap(), List.of(TOPIC))).isEqualTo(before);
                 step("kagami mirrors --start --mirror back --topics orders --truncate-local", old)
                         .ok();

@@ -96,7 +96,7 @@ class FailbackIT {
 
         Eventually.succeeds(SOON, () -> assertThat(
                         tell(PrivateApi.START_MIRROR_TOPICS, "c", "a", topic).errorMessage())
-                .contains("would be a loop", " -> ", "nothing was cut"));
+                .contains("would create a loop", " -> ", "nothing was truncated"));
         assertThat(tell(PrivateApi.START_MIRROR_TOPICS, "b", "a", topic).errorMessage())
                 .contains("the reverse mirror is not stopped", "mirror a-to-b there");
 
@@ -122,7 +122,7 @@ class FailbackIT {
 
         List<String> before = records("a", topic);
         assertThat(tell(PrivateApi.START_MIRROR_TOPICS, "b", "a", topic).errorMessage())
-                .contains("4 local offsets, [10, 14)", "last mirrored position 10");
+                .contains("4 destination offsets, [10, 14)", "last mirrored position 10");
         assertThat(records("a", topic)).isEqualTo(before);
         copy("b", "a", topic, "truncate-local");
         assertThat(OPERATORS.get("a").ledger(topic)).singleElement().satisfies(entry -> assertThat(entry)
@@ -168,7 +168,7 @@ class FailbackIT {
 
         List<String> before = records("b", topic);
         assertThat(tell(PrivateApi.START_MIRROR_TOPICS, "a", "b", topic).errorMessage())
-                .contains("11 local offsets, [5, 16)");
+                .contains("11 destination offsets, [5, 16)");
         assertThat(records("b", topic)).isEqualTo(before);
         copy("a", "b", topic, "truncate-local");
         assertThat(records("b", topic)).noneMatch(line -> line.contains("written at b"));
@@ -200,7 +200,7 @@ class FailbackIT {
                 MirrorPartitionDescription failed = OPERATORS
                         .get(way.get(1))
                         .becomes(mirror(way.get(0), way.get(1)), topic, 0, OnScriptedSource::failedForGood);
-                assertThat(failed.errorMessage()).contains("nothing was cut");
+                assertThat(failed.errorMessage()).contains("nothing was truncated");
             }
             // nothing is cut by two that see each other; one that was a moment faster may have cut what it was allowed
             // to

@@ -104,7 +104,7 @@ class FailoverIT {
             assertThat(kagami.mirrors("--describe", "--mirror", "m", "--json")
                             .ok()
                             .out())
-                    .contains("CONFIG_HELD", "retention.ms would go from 86400000 to 3600000");
+                    .contains("CONFIG_HELD", "retention.ms would change from 86400000 to 3600000");
             try {
                 alter(kagami.bootstrap(), Map.of("retention.ms", "3600000"), "max.message.bytes");
                 throw new AssertionError("a setting of a mirror topic was changed by hand");

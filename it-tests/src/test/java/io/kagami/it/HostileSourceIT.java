@@ -181,7 +181,7 @@ class HostileSourceIT extends OnScriptedSource {
             });
         });
         MirrorPartitionDescription p = becomes(0, OnScriptedSource::failedForGood);
-        assertThat(p.errorMessage()).contains("created anew");
+        assertThat(p.errorMessage()).contains("recreated");
         assertThat(p.destinationOffset()).isEqualTo(3);
         Eventually.succeeds(
                 SOON, () -> assertThat(operator.ledger(topic.name)).hasSize(2).allSatisfy(entry -> assertThat(entry)
@@ -205,7 +205,8 @@ class HostileSourceIT extends OnScriptedSource {
             }
         });
         MirrorPartitionDescription p = becomes(0, OnScriptedSource::failedForGood);
-        assertThat(p.errorMessage()).contains("from offset 3 on the source has other records in the same leader epoch");
+        assertThat(p.errorMessage())
+                .contains("from offset 3 the source has different records in the same leader epoch");
         assertThat(p.destinationOffset()).isEqualTo(5);
         kagami.mirrors("--recover", "--mirror", mirror, "--topics", topic.name, "--truncate-local")
                 .ok();
@@ -386,7 +387,11 @@ class HostileSourceIT extends OnScriptedSource {
             place.set(where);
             source.change(() -> topic.logs.forEach(log -> log.append(1)));
             Eventually.succeeds(SOON, () -> assertThat(described(1).errorMessage())
+<<<<<<< ours
                     .contains("source broker 2 does not answer", "the source advertises this address", where));
+=======
+                    .contains("source broker 2 has not responded", "the source names this address", where));
+>>>>>>> theirs
             assertThat(described(1).destinationOffset()).isEqualTo(3);
             becomes(0, p -> p.destinationOffset() == topic.log(0).end);
         }

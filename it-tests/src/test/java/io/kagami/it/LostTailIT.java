@@ -63,7 +63,7 @@ class LostTailIT {
             mirror.start();
             Eventually.succeeds(SOON, () -> assertThat(mirror.mirrors("--describe", "--failed", "--mirror", "m")
                             .out())
-                    .contains("FAILED", "would cut 4 offsets, [6, 10)", "nothing was cut"));
+                    .contains("FAILED", "would truncate 4 offsets, [6, 10)", "nothing was truncated"));
         }
     }
 

@@ -106,7 +106,7 @@ class MigrationIT {
                             "--bootstrap-server",
                             kagami.bootstrap())
                     .ok();
-            assertThat(drained.out()).contains("0 records behind", "drained").doesNotContain("differences");
+            assertThat(drained.out()).contains("lag 0 as of", "drained").doesNotContain("differences");
             assertThat(drained.err()).contains("Draining:");
             applications.put(topic, new Application(kagami.bootstrap(), topic));
             applications.get(topic).awaitWork();

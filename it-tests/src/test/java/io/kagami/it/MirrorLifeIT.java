@@ -120,7 +120,7 @@ class MirrorLifeIT extends OnScriptedSource {
 
     private MirrorPartitionDescription diverged() {
         MirrorPartitionDescription failed = becomes(0, OnScriptedSource::failedForGood);
-        assertThat(failed.errorMessage()).contains("would cut 2 offsets, [3, 5)", "nothing was cut", FOLLOW);
+        assertThat(failed.errorMessage()).contains("would truncate 2 offsets, [3, 5)", "nothing was truncated", FOLLOW);
         assertThat(failed.destinationOffset()).isEqualTo(5);
         assertThat(operator.ledger(topic.name)).isEmpty();
         return failed;
@@ -197,7 +197,7 @@ class MirrorLifeIT extends OnScriptedSource {
         source.change(() -> source.topics.remove(topic.name));
         for (int partition = 0; partition < 2; partition++) {
             MirrorPartitionDescription p = becomes(partition, OnScriptedSource::failedForGood);
-            assertThat(p.errorMessage()).contains("deleted at the source");
+            assertThat(p.errorMessage()).contains("deleted on the source");
             assertThat(p.destinationOffset()).isEqualTo(3);
         }
         operator.done(PrivateApi.STOP_MIRROR_TOPICS, mirror, topic.name);
@@ -222,7 +222,7 @@ class MirrorLifeIT extends OnScriptedSource {
         mirrored();
         source.change(() -> topic.logs.subList(1, 3).clear());
         MirrorPartitionDescription failed = becomes(1, OnScriptedSource::failedForGood);
-        assertThat(failed.errorMessage()).contains("has 1 partitions at the source and 3 here");
+        assertThat(failed.errorMessage()).contains("has 1 partitions on the source and 3 on the destination");
         assertThat(failed.destinationOffset()).isEqualTo(lost.end);
         source.change(() -> topic.log(0).append(1));
         becomes(0, p -> p.destinationOffset() == 4 && isMirroring(p));
@@ -322,7 +322,8 @@ class MirrorLifeIT extends OnScriptedSource {
         }
         List<TopicResult> named = operator.tell(PrivateApi.START_MIRROR_TOPICS, mirror, topic.name);
         assertThat(named).hasSize(1);
-        assertThat(named.get(0).errorMessage()).contains("local records would be cut", "[3, 5)", "--truncate-local");
+        assertThat(named.get(0).errorMessage())
+                .contains("destination records would be truncated", "[3, 5)", "--truncate-local");
         looks(2);
         assertThat(operator.partitions(mirror, topic.name))
                 .allMatch(p -> p.state().equals("STOPPED"));
@@ -363,7 +364,7 @@ class MirrorLifeIT extends OnScriptedSource {
         assertThat(operator.done(PrivateApi.STOP_MIRROR_TOPICS, mirror, topic.name)
                         .get(0)
                         .errorMessage())
-                .startsWith("it was stopped already, at ")
+                .startsWith("the topic was already stopped at ")
                 .endsWith(": " + first);
         assertThat(Eventually.ends(kagami.bootstrap(), List.of(topic.name))).isEqualTo(ends);
         assertThat(operator.receipts(topic.name)).hasSize(1);
@@ -401,7 +402,7 @@ class MirrorLifeIT extends OnScriptedSource {
                 SOON, () -> assertThat(operator.partitions(mirror, many.name)).hasSize(1_000));
         MirrorPartitionDescription failed =
                 operator.becomes(mirror, many.name, 500, p -> p.state().equals("FAILED") && p.retryAttempt() > 1);
-        assertThat(failed.errorMessage()).contains("bad data from the source");
+        assertThat(failed.errorMessage()).contains("invalid data from the source");
         source.change(() -> many.logs.forEach(log -> log.append(1)));
         Eventually.succeeds(SOON, () -> assertThat(operator.partitions(mirror, many.name))
                 .filteredOn(p -> p.partition() != 500)
@@ -449,7 +450,7 @@ class MirrorLifeIT extends OnScriptedSource {
         });
         MirrorPartitionDescription failed =
                 operator.becomes(mirror, secret.name, 0, p -> p.state().equals("FAILED"));
-        assertThat(failed.errorMessage()).contains("refuses READ on topic " + secret.name);
+        assertThat(failed.errorMessage()).contains("denies READ on topic " + secret.name);
         source.change(() -> topic.log(0).append(2));
         mirrored();
         source.honest();

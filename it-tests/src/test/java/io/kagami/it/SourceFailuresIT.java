@@ -144,7 +144,7 @@ class SourceFailuresIT {
                             "lastOffset", at -> assertThat(number(at)).isEqualTo(69))
                     .hasEntrySatisfying("salvaged", file -> assertThat(file).isNotNull()));
             MirrorPartitionDescription failed = operator.becomes("three", off, 0, OnScriptedSource::failedForGood);
-            assertThat(failed.errorMessage()).contains("would cut 20 offsets, [50, 70)", "nothing was cut");
+            assertThat(failed.errorMessage()).contains("would truncate 20 offsets, [50, 70)", "nothing was truncated");
             assertThat(Reading.all(kagami.bootstrap(), off, "read_uncommitted"))
                     .hasSize(1 + 70)
                     .noneMatch(line -> line.contains("instead"));
@@ -254,9 +254,9 @@ class SourceFailuresIT {
         Eventually.succeeds(PATIENCE, () -> Fill.create(shared.bootstrap(), anew, 1, Map.of()));
         produce(shared.bootstrap(), anew, 30, "new");
         MirrorPartitionDescription failed = operator.becomes("shared-topics", gone, 0, OnScriptedSource::failedForGood);
-        assertThat(failed.errorMessage()).contains("deleted at the source");
+        assertThat(failed.errorMessage()).contains("deleted on the source");
         failed = operator.becomes("shared-topics", anew, 0, OnScriptedSource::failedForGood);
-        assertThat(failed.errorMessage()).contains("at the source");
+        assertThat(failed.errorMessage()).contains("on the source");
         for (String topic : List.of(anew, gone)) {
             assertThat(Reading.all(kagami.bootstrap(), topic, "read_uncommitted"))
                     .hasSize(1 + 10)
