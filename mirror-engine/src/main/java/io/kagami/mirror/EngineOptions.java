@@ -5,15 +5,15 @@ import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.protocol.client.AdvertisedHosts;
 
 /**
- * Settings of the engine that hold for all mirrors of this broker.
+ * Engine settings that apply to all mirrors of this broker.
  *
  * @param refreshIntervalMs {@code mirror.metadata.refresh.interval.ms}
- * @param fetchersPerBroker {@code mirror.num.replica.fetchers}: connections of one mirror to one source broker
+ * @param fetchersPerBroker {@code mirror.num.replica.fetchers}: connections from one mirror to one source broker
  * @param retry {@code mirror.failed.retry.*}
- * @param inFlightBytesMax bytes asked for or not yet appended, over all mirrors
- * @param frameBytesMax {@code mirror.fetch.hard.max.bytes}: a larger answer fails the partition
- * @param bytesPerSecond {@code mirror.replication.throttled.rate}: received over all mirrors, or {@link ByteRate#UNLIMITED}
- * @param sourceHosts {@code mirror.source.allowed.hosts}: where a source may send us
+ * @param inFlightBytesMax bytes requested or not yet appended, across all mirrors
+ * @param frameBytesMax {@code mirror.fetch.hard.max.bytes}: a larger response fails the partition
+ * @param bytesPerSecond {@code mirror.replication.throttled.rate} across all mirrors, or {@link ByteRate#UNLIMITED}
+ * @param sourceHosts {@code mirror.source.allowed.hosts}: the hosts that a source may advertise
  */
 public record EngineOptions(
         long refreshIntervalMs,
@@ -26,7 +26,7 @@ public record EngineOptions(
     public static final EngineOptions DEFAULT =
             new EngineOptions(60_000, 1, RetryPolicy.DEFAULT, 128L * 1024 * 1024, 128 * 1024 * 1024);
 
-    /** Without a limit of the rate and of hosts. */
+    /** Without a throttle or a host restriction. */
     public EngineOptions(
             long refreshIntervalMs,
             int fetchersPerBroker,
@@ -53,7 +53,7 @@ public record EngineOptions(
         require(frameBytesMax >= 1024 * 1024, "mirror.fetch.hard.max.bytes must be at least 1 MiB");
     }
 
-    /** These with what can change while mirrors run taken from others. */
+    /** These options, with the dynamic ones taken from {@code live}. */
     public EngineOptions with(EngineOptions live) {
         return new EngineOptions(
                 live.refreshIntervalMs,

@@ -50,10 +50,10 @@ public record MirrorConfig(
         Map<String, String> security,
         List<String> problems) {
     /**
-     * What is taken over beside the data.
+     * What is synced in addition to records.
      *
      * @param groups {@code groups.include} and {@code groups.exclude}
-     * @param groupsEveryMs {@code groups.sync.interval.ms}, 0: with the refresh of the metadata
+     * @param groupsEveryMs {@code groups.sync.interval.ms}, or 0 for the metadata refresh interval
      * @param destructiveConfigs {@code config.sync.destructive} is {@code apply}
      */
     public record Syncs(TopicSelector groups, int groupsEveryMs, boolean destructiveConfigs) {}
@@ -70,8 +70,8 @@ public record MirrorConfig(
         return security.keySet().stream().anyMatch(key -> !key.equals(SecurityKeys.PROTOCOL));
     }
 
-    /** Whether the source is reached as before: if not, its connections are made anew. */
-    public boolean sameWay(MirrorConfig other) {
+    /** Whether the connection settings are equal, so that existing connections can be kept. */
+    public boolean sameConnectionSettings(MirrorConfig other) {
         return bootstrapServers.equals(other.bootstrapServers)
                 && Objects.equals(expectedClusterId, other.expectedClusterId)
                 && requestTimeoutMs == other.requestTimeoutMs

@@ -15,10 +15,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * What the parts of one mirror share.
+ * What the components of one mirror share.
  *
- * @param name the mirror
- * @param settings as they are now; nobody keeps what he read of them
+ * @param settings dynamic, so values read from them must not be cached
  */
 public record MirrorContext(
         String name,

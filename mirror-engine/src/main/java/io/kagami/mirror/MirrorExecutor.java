@@ -4,21 +4,18 @@ import io.kagami.protocol.Causes;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/**
- * The one thread of a mirror, seen from what runs on it: turns run one after another. The real one is {@link MirrorLoop}; a simulation
- * has its own, with a seeded order and a clock it moves.
- */
+/** Runs a mirror's tasks one at a time. {@link MirrorLoop} does so on a thread; the simulation uses a seeded order and a virtual clock. */
 public interface MirrorExecutor {
-    /** From any thread: runs the turn soon, after those posted before. */
-    void post(Runnable turn);
+    /** Queues a task behind those posted earlier. Any thread may call this. */
+    void post(Runnable task);
 
-    /** In a turn: runs another after the delay, unless cancelled first. */
-    Cancel after(long delayMs, Runnable turn);
+    /** Schedules a task. Must be called on the loop. */
+    Cancel after(long delayMs, Runnable task);
 
-    /** Wall clock in ms: for what is shown or kept. Somebody may set it. */
+    /** Wall-clock time, for values that are shown or stored. It can jump. */
     long nowMs();
 
-    /** Clock in ms from an origin of its own that nobody sets: for intervals and deadlines. The same one for all mirrors. */
+    /** Monotonic time, for intervals and deadlines. All mirrors share its origin. */
     default long elapsedMs() {
         return nowMs();
     }
@@ -39,7 +36,7 @@ public interface MirrorExecutor {
         }));
     }
 
-    /** Takes a delayed turn back; no effect when it has run. */
+    /** Cancels a scheduled task, unless it has already run. */
     interface Cancel {
         void cancel();
     }

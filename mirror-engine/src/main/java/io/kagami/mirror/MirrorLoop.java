@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread {@code mirror-loop-NAME}. Its queue is bounded by what can be pending: one turn per request in flight, per append in
- * flight (both bounded by the byte budget), per timer of a partition, and per command of an operator.
+ * The thread {@code mirror-loop-NAME}. Its queue holds at most one task per request or append in flight (both bounded by the byte budget), per partition
+ * timer, and per admin command.
  */
 public final class MirrorLoop implements MirrorExecutor, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MirrorLoop.class);
@@ -36,19 +36,19 @@ public final class MirrorLoop implements MirrorExecutor, AutoCloseable {
     }
 
     @Override
-    public void post(Runnable turn) {
+    public void post(Runnable task) {
         try {
-            executor.execute(guarded(turn));
+            executor.execute(guarded(task));
         } catch (RejectedExecutionException e) {
-            // only after close: nobody is left to act for
+            // This happens only after close.
             LOG.atDebug().addKeyValue("mirror", mirror).log("Dropped a task of a closed mirror");
         }
     }
 
     @Override
-    public Cancel after(long delayMs, Runnable turn) {
+    public Cancel after(long delayMs, Runnable task) {
         try {
-            ScheduledFuture<?> scheduled = executor.schedule(guarded(turn), delayMs, TimeUnit.MILLISECONDS);
+            ScheduledFuture<?> scheduled = executor.schedule(guarded(task), delayMs, TimeUnit.MILLISECONDS);
             return () -> scheduled.cancel(false);
         } catch (RejectedExecutionException e) {
             return () -> {};
@@ -80,7 +80,7 @@ public final class MirrorLoop implements MirrorExecutor, AutoCloseable {
         executor.shutdown();
     }
 
-    /** Lets turns that are due finish, at most five seconds; delayed ones are dropped. */
+    /** Waits up to five seconds for queued tasks. Delayed tasks are dropped. */
     @Override
     public void close() {
         executor.shutdown();
@@ -94,12 +94,12 @@ public final class MirrorLoop implements MirrorExecutor, AutoCloseable {
         }
     }
 
-    private Runnable guarded(Runnable turn) {
+    private Runnable guarded(Runnable task) {
         return () -> {
             try {
-                turn.run();
+                task.run();
             } catch (Throwable t) {
-                // a bug; the thread lives on for the partitions it does not concern
+                // This is a bug, but the other partitions still need the thread.
                 LOG.atError().addKeyValue("mirror", mirror).setCause(t).log("A mirror loop task failed");
             }
         };

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Topic tags are bounded: topics above the limit are counted together as {@code (other)}.
  */
 public final class MirrorMeters {
-    /** The loops beside the data. */
+    /** The values of the {@code sync} label. */
     public static final String GROUPS = "groups";
 
     public static final String CONFIGS = "configs";
@@ -130,7 +130,7 @@ public final class MirrorMeters {
         refreshedAtMs.set(atMs);
     }
 
-    /** A meter for the age of the last round of a sync that did everything. */
+    /** Registers the age of the sync's last successful round. */
     private void syncMeter(String sync, MirrorExecutor executor) {
         AtomicLong published = new AtomicLong(-1);
         syncedAtMs.put(sync, published);
@@ -166,7 +166,7 @@ public final class MirrorMeters {
         configsHeld.set(changes);
     }
 
-    /** @param active groups that have members here */
+    /** @param active groups that have members on the destination */
     public void groups(int found, int active) {
         groupsFound.set(found);
         groupsActive.set(active);

@@ -1,6 +1,6 @@
 package io.kagami.mirror;
 
-/** What can change while a mirror runs: its own configuration, and that of the broker for all mirrors. Changed on the mirror's loop, read by any thread. */
+/** The dynamic settings of a mirror: its own configuration and the broker-wide options. Changed on the mirror's loop; read by any thread. */
 public final class Settings {
     private volatile MirrorConfig config;
     private volatile EngineOptions options;

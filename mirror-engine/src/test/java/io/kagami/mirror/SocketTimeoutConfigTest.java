@@ -17,7 +17,7 @@ class SocketTimeoutConfigTest {
         MirrorConfig config = with("socket.timeout.ms", "5000");
         assertThat(config.fetchTimeoutMs()).isEqualTo(5000);
         assertThat(config.requestTimeoutMs()).isEqualTo(DEFAULTS.requestTimeoutMs());
-        assertThat(config.sameWay(DEFAULTS)).isFalse();
+        assertThat(config.sameConnectionSettings(DEFAULTS)).isFalse();
         assertThat(with("request.timeout.ms", "7000").fetchTimeoutMs()).isEqualTo(7000);
         assertThat(with("socket.timeout.ms", "1000").problems())
                 .containsExactly("socket.timeout.ms must be above fetch.wait.max.ms (1000), not 1000");
@@ -27,6 +27,6 @@ class SocketTimeoutConfigTest {
     void aChangedSetupTimeoutReconnects() {
         MirrorConfig config = with("socket.connection.setup.timeout.ms", "2000");
         assertThat(config.setupTimeoutMs()).isEqualTo(2000);
-        assertThat(config.sameWay(DEFAULTS)).isFalse();
+        assertThat(config.sameConnectionSettings(DEFAULTS)).isFalse();
     }
 }

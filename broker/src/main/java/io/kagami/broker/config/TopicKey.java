@@ -1,6 +1,5 @@
 package io.kagami.broker.config;
 
-import org.apache.kafka.common.config.ConfigDef;
 import static io.kagami.broker.config.ValueRule.any;
 import static io.kagami.broker.config.ValueRule.bool;
 import static io.kagami.broker.config.ValueRule.cleanupPolicy;
@@ -14,6 +13,7 @@ import static io.kagami.broker.config.ValueRule.throttledReplicas;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.mirror.core.ConfigRules;
 import io.kagami.mirror.core.RetentionRules;
+import org.apache.kafka.common.config.ConfigDef;
 
 /** The definition of each topic config: name, broker-level synonym, default, valid values and description. */
 @SuppressWarnings("ImmutableEnumChecker") // ValueRule is deeply immutable

@@ -105,8 +105,8 @@ record ValueRule(ConfigDef.Type type, Number min, Number max, List<String> choic
         try {
             return inRange(value) ? null : "must be between " + min + " and " + max;
         } catch (NumberFormatException e) {
-            return (type == ConfigDef.Type.DOUBLE ? "must be a number" : "must be an integer") + " between " + min + " and "
-                    + max;
+            return (type == ConfigDef.Type.DOUBLE ? "must be a number" : "must be an integer") + " between " + min
+                    + " and " + max;
         }
     }
 

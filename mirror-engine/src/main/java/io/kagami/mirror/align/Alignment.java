@@ -18,8 +18,8 @@ import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.BatchProbe;
-import io.kagami.mirror.source.OffsetLookup.Answer;
-import io.kagami.mirror.source.OffsetLookup.Question;
+import io.kagami.mirror.source.OffsetLookup.Request;
+import io.kagami.mirror.source.OffsetLookup.Response;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceCluster.Leader;
 import io.kagami.mirror.source.SourceMirrors;
@@ -33,8 +33,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Finds out where the local log stands to the source's: before fetching, after an offset out of range, and after an unclean election. What has
- * to be cut is known as a whole before {@link LogTruncator} cuts it. Loop only.
+ * Compares a destination log with the source's: before fetching, after OFFSET_OUT_OF_RANGE, and after an unclean leader election. The whole truncation
+ * is determined before {@link LogTruncator} starts it. Used on the mirror's loop only.
  */
 public final class Alignment {
 
@@ -45,32 +45,32 @@ public final class Alignment {
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final DivergenceFinder cuts;
+    private final DivergenceFinder divergence;
     private final LogTruncator truncator;
     private final TruncationPlanner planner;
 
     private final TruncationGuard guard;
 
-    private enum Why {
-        /** The action of a state. */
+    private enum Trigger {
+        /** The partition is in LOG_ALIGNMENT or ULE_RECOVERY. */
         STATE,
-        /** While mirroring: the source has no such offset. */
+        /** The partition is MIRRORING, and its fetch offset is out of range. */
         OUT_OF_RANGE,
-        /** While mirroring: another leader, of a source that does not compare epochs when it is fetched from. */
+        /** The partition is MIRRORING from a new leader, whose Fetch version does not detect divergence. */
         NEW_LEADER
     }
 
-    /** One run of an action; what comes back for one that is not current any more is dropped. */
-    private record Run(PartitionAlignment part, Why why, BooleanSupplier current) {
+    /** One alignment. Responses are discarded once it is no longer current. */
+    private record Run(PartitionAlignment part, Trigger why, BooleanSupplier current) {
         boolean mirroring() {
-            return why != Why.STATE;
+            return why != Trigger.STATE;
         }
     }
 
     public Alignment(MirrorContext mirror, SourceCluster source, BatchProbe probe, RetentionCheck retention) {
         this.mirror = mirror;
         this.source = source;
-        this.cuts = new DivergenceFinder(mirror, source.offsets(), probe);
+        this.divergence = new DivergenceFinder(mirror, source.offsets(), probe);
         this.truncator = new LogTruncator(mirror);
 
         this.guard = new TruncationGuard(source);
@@ -80,9 +80,9 @@ public final class Alignment {
     /** The action of LOG_ALIGNMENT. */
     public void align(PartitionAlignment part) {
         long action = part.owner().action();
-        Run run = new Run(part, Why.STATE, () -> part.owner().action() == action);
+        Run run = new Run(part, Trigger.STATE, () -> part.owner().action() == action);
         if (source.same(part.fetch().sourceKey())) {
-            ask(run, 1);
+            attempt(run, 1);
             return;
         }
         mirror.executor().post(() -> {
@@ -98,29 +98,29 @@ public final class Alignment {
             Set<Permit> permits,
             List<KnownCommon.Memory> sourceMemory,
             Consumer<TruncationPreview> then) {
-        new ExistingLogCheck(mirror, source, cuts, topic, permits, then).look(sourceMemory);
+        new ExistingLogCheck(mirror, source, divergence, topic, permits, then).check(sourceMemory);
     }
 
     /** The action of ULE_RECOVERY. */
     public void converge(PartitionAlignment part) {
         long action = part.owner().action();
-        ask(new Run(part, Why.STATE, () -> part.owner().action() == action), 1);
+        attempt(new Run(part, Trigger.STATE, () -> part.owner().action() == action), 1);
     }
 
-    /** A fetch from the local end was out of range; the partition is off its fetcher. */
+    /** Handles OFFSET_OUT_OF_RANGE. The partition must be detached from its fetcher. */
     public void outOfRange(PartitionAlignment part) {
-        whileMirroring(part, Why.OUT_OF_RANGE);
+        whileMirroring(part, Trigger.OUT_OF_RANGE);
     }
 
-    /** Whether the log of the leader that there is now goes on where ours ends; the partition is off its fetcher. */
+    /** Checks that the new source leader's log continues the destination's. The partition must be detached from its fetcher. */
     public void newLeader(PartitionAlignment part) {
-        whileMirroring(part, Why.NEW_LEADER);
+        whileMirroring(part, Trigger.NEW_LEADER);
     }
 
-    private void whileMirroring(PartitionAlignment part, Why why) {
+    private void whileMirroring(PartitionAlignment part, Trigger why) {
         long action = part.owner().action();
         long generation = part.fetch().generation();
-        ask(
+        attempt(
                 new Run(
                         part,
                         why,
@@ -128,15 +128,16 @@ public final class Alignment {
                 1);
     }
 
-    /** The source's log is another one from some point on. */
+    /** Handles a diverging epoch in a response. */
     public void diverged(PartitionAlignment part, int sourceEpoch, long sourceEnd) {
         if (follows(part)) {
             part.owner().followUnclean();
             return;
         }
         long action = part.owner().action();
-        Run run = new Run(part, Why.OUT_OF_RANGE, () -> part.owner().action() == action);
-        findCut(run, Long.MAX_VALUE, 1, (at, cut) -> refuse(run, at, cut.end(), ended(sourceEpoch, sourceEnd)));
+        Run run = new Run(part, Trigger.OUT_OF_RANGE, () -> part.owner().action() == action);
+        findDivergence(
+                run, Long.MAX_VALUE, 1, (at, common) -> refuse(run, at, common.end(), ended(sourceEpoch, sourceEnd)));
     }
 
     private static String ended(int sourceEpoch, long sourceEnd) {
@@ -148,17 +149,17 @@ public final class Alignment {
                 + at.lastBatchEpoch() + ", which can happen when it loses unflushed records in a crash";
     }
 
-    private void ask(Run run, int attempt) {
+    private void attempt(Run run, int attempt) {
         PartitionAlignment part = run.part();
-        if (!run.current().getAsBoolean() || source.isForeign()) {
+        if (!run.current().getAsBoolean() || source.isWrongCluster()) {
             return;
         }
         Optional<Position> local = mirror.local().position(part.id());
         if (local.isEmpty() || part.fetch().isWriting()) {
             part.owner().note(local.isEmpty() ? LOCAL_LOG : "waiting for an in-flight append");
-            mirror.executor().after(LOCAL_WAIT_MS, () -> ask(run, attempt));
+            mirror.executor().after(LOCAL_WAIT_MS, () -> attempt(run, attempt));
         } else if (part.fetch().phase() == Phase.ULE_RECOVERY) {
-            findCut(run, Long.MAX_VALUE, attempt, (at, cut) -> recover(run, at, cut.end()));
+            findDivergence(run, Long.MAX_VALUE, attempt, (at, common) -> recover(run, at, common.end()));
         } else if (permitted(part, Permit.RECOPY)
                 && local.get().startOffset() < local.get().endOffset()) {
             recopy(run, attempt);
@@ -169,69 +170,70 @@ public final class Alignment {
         }
     }
 
-    /** An operator wants all copied anew, whatever the logs have in common; once the log is empty, it is aligned as any other. */
+    /** Empties the log for {@code --recopy}, then aligns it as usual. */
     private void recopy(Run run, int attempt) {
         PartitionAlignment part = run.part();
-        source.offsets().ask(new Question(part.id().topic(), part.id().partition(), -1, answer -> {
+        source.offsets().request(new Request(part.id().topic(), part.id().partition(), -1, response -> {
             Optional<Position> at = mirror.local().position(part.id());
             if (!run.current().getAsBoolean()) {
                 return;
             }
-            if (answer.refused()) {
-                part.owner().failed(answer.refusal());
-            } else if (!answer.ok() || at.isEmpty()) {
-                again(run, answer.text(), attempt);
+            if (response.refused()) {
+                part.owner().failed(response.refusal());
+            } else if (!response.ok() || at.isEmpty()) {
+                retry(run, response.text(), attempt);
             } else {
-                part.fetch().onSourceStart(answer.sourceStart());
-                planner.all(part, run.current(), at.get(), () -> ask(run, 1));
+                part.fetch().onSourceStart(response.sourceStart());
+                planner.all(part, run.current(), at.get(), () -> attempt(run, 1));
             }
         }));
     }
 
-    /** Only epochs decide: all there is here came from this source. */
+    /** Compares by leader epochs, which is valid because the whole log came from this source. */
     private void compare(Run run, Position at, int attempt) {
         PartitionAlignment part = run.part();
         int lastEpoch = at.startOffset() == at.endOffset() ? -1 : at.lastBatchEpoch();
         int leaderEpoch =
                 source.leader(part.id().topic(), part.id().partition()).epoch();
-        source.offsets().ask(new Question(part.id().topic(), part.id().partition(), lastEpoch, answer -> {
+        source.offsets().request(new Request(part.id().topic(), part.id().partition(), lastEpoch, response -> {
             if (run.current().getAsBoolean()) {
-                onAnswer(run, lastEpoch, leaderEpoch, answer, attempt);
+                onResponse(run, lastEpoch, leaderEpoch, response, attempt);
             }
         }));
     }
 
-    private void onAnswer(Run run, int lastEpoch, int leaderEpoch, Answer answer, int attempt) {
+    private void onResponse(Run run, int lastEpoch, int leaderEpoch, Response response, int attempt) {
         PartitionAlignment part = run.part();
         Optional<Position> local = mirror.local().position(part.id());
-        if (answer.refused()) {
-            part.owner().failed(answer.refusal());
+        if (response.refused()) {
+            part.owner().failed(response.refusal());
             return;
         }
-        if (!answer.ok() || local.isEmpty()) {
-            again(run, answer.text(), attempt);
+        if (!response.ok() || local.isEmpty()) {
+            retry(run, response.text(), attempt);
             return;
         }
-        part.fetch().onSourceStart(answer.sourceStart());
+        part.fetch().onSourceStart(response.sourceStart());
         Position at = local.get();
         Verdict verdict = OffsetRules.judge(new OffsetRules.Facts(
                 at.startOffset(),
                 at.endOffset(),
                 lastEpoch,
-                answer.sourceStart(),
-                answer.epochEnd(),
+                response.sourceStart(),
+                response.epochEnd(),
                 part.unknownEpochs()));
         if (verdict instanceof Verdict.AskAgain undefined) {
             part.onUnknownEpochs(undefined.undefined());
-            again(run, "the source has no end offset for leader epoch " + lastEpoch, attempt);
+            retry(run, "the source has no end offset for leader epoch " + lastEpoch, attempt);
             return;
         }
         part.onUnknownEpochs(0);
         part.owner().note(null);
         if (verdict instanceof Verdict.Aligned) {
             part.fetch()
-                    .onEpochsCompared(run.why() == Why.NEW_LEADER ? OptionalInt.of(leaderEpoch) : OptionalInt.empty());
-            if (run.why() == Why.STATE && at.startOffset() < at.endOffset()) {
+                    .onEpochsCompared(
+                            run.why() == Trigger.NEW_LEADER ? OptionalInt.of(leaderEpoch) : OptionalInt.empty());
+            if (run.why() == Trigger.STATE && at.startOffset() < at.endOffset()) {
                 compareRecords(run, attempt);
             } else {
                 aligned(run, at);
@@ -249,22 +251,22 @@ public final class Alignment {
         }
     }
 
-    /** The epochs are the same in both logs. */
+    /** The epochs match, but the source may have rewritten records within an epoch. */
     private void compareRecords(Run run, int attempt) {
-        findCut(run, Long.MAX_VALUE, attempt, (at, cut) -> {
-            if (cut.end() < at.endOffset()) {
-                onDiverged(run, at, cut.end(), rewrote(at, cut.end()));
+        findDivergence(run, Long.MAX_VALUE, attempt, (at, common) -> {
+            if (common.end() < at.endOffset()) {
+                onDiverged(run, at, common.end(), rewrote(at, common.end()));
             } else {
                 aligned(run, at);
             }
         });
     }
 
-    private void again(Run run, String why, int attempt) {
+    private void retry(Run run, String why, int attempt) {
         run.part().owner().note(why);
         long delay = RetryPolicy.backoffMs(
                 attempt, RETRY_INITIAL_MS, RETRY_MAX_MS, mirror.executor().jitter());
-        Runnable retry = () -> ask(run, attempt + 1);
+        Runnable retry = () -> attempt(run, attempt + 1);
         mirror.executor()
                 .after(
                         delay,
@@ -274,18 +276,18 @@ public final class Alignment {
 
     private void aligned(Run run, Position at) {
         PartitionAlignment part = run.part();
-        if (run.why() == Why.NEW_LEADER) {
+        if (run.why() == Trigger.NEW_LEADER) {
             part.owner().resumeFetching();
             return;
         }
-        if (run.why() == Why.OUT_OF_RANGE) {
+        if (run.why() == Trigger.OUT_OF_RANGE) {
             part.owner()
                     .failed(Failure.realign(
                             "offset " + at.endOffset() + " is out of range on the source, whose log start offset is "
                                     + part.fetch().sourceStart()));
             return;
         }
-        // a crash may have come between a cut and this wait, so it is not left to the cut
+        // Always wait: a crash may have interrupted the wait after a truncation.
         boolean all = Lifecycle.afterUnclean(part.owner().state()) && follows(part);
         truncator.awaitReplicas(part, all, run.current(), () -> settled(run));
     }
@@ -294,13 +296,13 @@ public final class Alignment {
         PartitionAlignment part = run.part();
         Optional<Position> local = mirror.local().position(part.id());
         if (local.isEmpty()) {
-            ask(run, 1);
+            attempt(run, 1);
             return;
         }
         Position at = local.get();
         Leader leader = source.leader(part.id().topic(), part.id().partition());
         EpochFence.Verdict fence = EpochFence.judge(-1, leader.epoch(), at.leaderEpoch());
-        // an operator who starts or recovers it has seen a jump, but nothing makes room above the largest epoch
+        // A start or recover accepts an epoch jump, unless the epoch would overflow.
         boolean accepted = Lifecycle.onCommand(part.owner().state()) && EpochFence.refusal(leader.epoch()) == null;
         if (fence.action() == EpochFence.Action.FAIL && !accepted) {
             part.owner().failed(Failure.permanent(fence.text()));
@@ -317,29 +319,29 @@ public final class Alignment {
             diverged(part, sourceEpoch, sourceEnd);
             return;
         }
-        findCut(run, Long.MAX_VALUE, attempt, (at, found) -> {
-            long cut = found.end();
-            if (cut >= at.endOffset()) {
-                again(run, "the source returned inconsistent end offsets for leader epoch " + sourceEpoch, attempt);
+        findDivergence(run, Long.MAX_VALUE, attempt, (at, found) -> {
+            long common = found.end();
+            if (common >= at.endOffset()) {
+                retry(run, "the source returned inconsistent end offsets for leader epoch " + sourceEpoch, attempt);
             } else {
-                onDiverged(run, at, cut, ended(sourceEpoch, sourceEnd));
+                onDiverged(run, at, common, ended(sourceEpoch, sourceEnd));
             }
         });
     }
 
-    private void onDiverged(Run run, Position at, long cut, String how) {
+    private void onDiverged(Run run, Position at, long common, String how) {
         PartitionAlignment part = run.part();
         if (follows(part) || permitted(part, Permit.TRUNCATE_LOCAL)) {
-            planner.uncommon(part, run.current(), at, cut, Kind.TRUNCATED, false, () -> ask(run, 1));
+            planner.truncateTail(part, run.current(), at, common, Kind.TRUNCATED, false, () -> attempt(run, 1));
         } else {
-            refuse(run, at, cut, how);
+            refuse(run, at, common, how);
         }
     }
 
-    private void recover(Run run, Position at, long cut) {
+    private void recover(Run run, Position at, long common) {
         PartitionAlignment part = run.part();
-        if (cut < at.endOffset()) {
-            planner.uncommon(part, run.current(), at, cut, Kind.TRUNCATED, true, () -> part.owner()
+        if (common < at.endOffset()) {
+            planner.truncateTail(part, run.current(), at, common, Kind.TRUNCATED, true, () -> part.owner()
                     .converged());
         } else {
             truncator.awaitReplicas(
@@ -348,29 +350,29 @@ public final class Alignment {
     }
 
     private interface Judge {
-        void found(Position at, Found.Cut cut);
+        void found(Position at, Found.Point common);
     }
 
-    private void findCut(Run run, long bound, int attempt, Judge then) {
+    private void findDivergence(Run run, long bound, int attempt, Judge then) {
         PartitionAlignment part = run.part();
         Optional<Position> local = mirror.local().position(part.id());
         if (local.isEmpty()) {
-            again(run, LOCAL_LOG, attempt);
+            retry(run, LOCAL_LOG, attempt);
             return;
         }
         Position at = local.get();
-        cuts.find(part.id(), at, bound, found -> {
+        divergence.find(part.id(), at, bound, found -> {
             if (!run.current().getAsBoolean()) {
                 return;
             }
-            if (found instanceof Found.Cut cut) {
-                part.fetch().onSourceStart(cut.sourceStart());
-                then.found(at, cut);
-            } else if (found instanceof Found.NoAnswer no) {
+            if (found instanceof Found.Point common) {
+                part.fetch().onSourceStart(common.sourceStart());
+                then.found(at, common);
+            } else if (found instanceof Found.Unavailable no) {
                 if (part.fetch().phase() == Phase.MIRRORING) {
                     part.owner().failed(Failure.realign("the logs diverge at an unknown offset: " + no.text()));
                 } else {
-                    again(run, no.text(), attempt);
+                    retry(run, no.text(), attempt);
                 }
             } else {
                 part.owner().failed(Failure.retryable("alignment: " + ((Found.Refused) found).text()));
@@ -378,29 +380,29 @@ public final class Alignment {
         });
     }
 
-    /** A run begins on a log of which it is not known where its records come from. */
+    /** The first alignment after a start, when the origin of the log's records is unknown. */
     private void first(Run run, int attempt) {
         PartitionAlignment part = run.part();
-        source.mirrors().positions(List.of(part.id().topicId()), answer -> {
+        source.mirrors().positions(List.of(part.id().topicId()), response -> {
             if (!run.current().getAsBoolean()) {
                 return;
             }
-            if (answer.ok()) {
-                first(run, answer, attempt);
+            if (response.ok()) {
+                first(run, response, attempt);
             } else {
-                again(run, answer.failure(), attempt);
+                retry(run, response.failure(), attempt);
             }
         });
     }
 
-    private void first(Run run, SourceMirrors.Answer answer, int attempt) {
+    private void first(Run run, SourceMirrors.Response response, int attempt) {
         PartitionAlignment part = run.part();
         Optional<Failure> loop = source.mirrors().loop(part.id().topic());
         Optional<Position> local = mirror.local().position(part.id());
         if (loop.isPresent()) {
             part.owner().failed(loop.get());
         } else if (local.isEmpty()) {
-            again(run, LOCAL_LOG, attempt);
+            retry(run, LOCAL_LOG, attempt);
         } else if (local.get().startOffset() == local.get().endOffset()) {
             compare(run, local.get(), attempt);
         } else {
@@ -408,29 +410,29 @@ public final class Alignment {
                     mirror,
                     source,
                     part.id(),
-                    answer.memory(part.id().topicId(), part.id().partition()));
+                    response.memory(part.id().topicId(), part.id().partition()));
             bound.ifPresent(stop -> part.fetch().onEarlierStop(stop.stoppedAtMs()));
             long limit = bound.map(LastPosition::endOffset).orElse(local.get().startOffset());
-            findCut(run, limit, attempt, (at, found) -> {
-                long cut = found.end();
-                if (bound.isPresent() && cut < at.endOffset() && !permitted(part, Permit.TRUNCATE_LOCAL)) {
+            findDivergence(run, limit, attempt, (at, found) -> {
+                long common = found.end();
+                if (bound.isPresent() && common < at.endOffset() && !permitted(part, Permit.TRUNCATE_LOCAL)) {
                     ExistingLogCheck.onlyMarks(mirror, part.id(), at, found, bound.get(), only -> {
                         if (run.current().getAsBoolean()) {
-                            judgeFirst(run, at, cut, true, only);
+                            judgeFirst(run, at, common, true, only);
                         }
                     });
                 } else {
-                    judgeFirst(run, at, cut, bound.isPresent(), false);
+                    judgeFirst(run, at, common, bound.isPresent(), false);
                 }
             });
         }
     }
 
-    /** @param onlyMarks what would be cut is no record of anybody */
-    private void judgeFirst(Run run, Position at, long cut, boolean bounded, boolean onlyMarks) {
+    /** @param onlyMarks whether only the control records of an earlier stop would be truncated */
+    private void judgeFirst(Run run, Position at, long common, boolean bounded, boolean onlyMarks) {
         PartitionAlignment part = run.part();
         boolean gap = bounded && part.fetch().sourceStart() > at.endOffset();
-        long from = gap ? at.startOffset() : cut;
+        long from = gap ? at.startOffset() : common;
         if (!bounded && !permitted(part, Permit.FROM_SCRATCH)) {
             part.owner()
                     .failed(Failure.permanent("no alignment position: the " + (at.endOffset() - at.startOffset())
@@ -446,12 +448,12 @@ public final class Alignment {
                             Failure.permanent(
                                     (at.endOffset() - from) + " destination offsets, [" + from + ", " + at.endOffset()
                                             + "), are not on the source; nothing was truncated. Use --truncate-local to truncate them"));
-        } else if (gap && cut >= at.endOffset()) {
+        } else if (gap && common >= at.endOffset()) {
             planner.gap(part, run.current(), at, at.endOffset(), part.fetch().sourceStart(), () -> restarted(run));
         } else if (!bounded) {
-            planner.all(part, run.current(), at, () -> ask(run, 1));
-        } else if (cut < at.endOffset()) {
-            planner.uncommon(part, run.current(), at, cut, Kind.FAILBACK_CUT, false, () -> ask(run, 1));
+            planner.all(part, run.current(), at, () -> attempt(run, 1));
+        } else if (common < at.endOffset()) {
+            planner.truncateTail(part, run.current(), at, common, Kind.FAILBACK_CUT, false, () -> attempt(run, 1));
         } else {
             aligned(run, at);
         }
@@ -462,7 +464,7 @@ public final class Alignment {
                 mirror.cluster().configs(part.id().topic()));
     }
 
-    /** What an operator permits holds for the alignment that he asked for, not for those that errors lead to later. */
+    /** A permit applies only to the alignment that its command started, not to later ones caused by errors. */
     private boolean permitted(PartitionAlignment part, Permit permit) {
         Optional<LocalTopic> topic = mirror.cluster().topic(part.id().topic());
         return Lifecycle.onCommand(part.owner().state())
@@ -470,9 +472,9 @@ public final class Alignment {
                 && topic.get().permits().contains(permit);
     }
 
-    /** An empty log is put where the source's begins: nothing is lost, if it was the source that said so. */
+    /** Moves an empty log to the source's log start offset, after confirming the source's identity. */
     private void restart(Run run, long offset) {
-        guard.look(run.part(), run.current(), () -> putAt(run, offset), why -> run.part()
+        guard.check(run.part(), run.current(), () -> putAt(run, offset), why -> run.part()
                 .owner()
                 .failed(why));
     }
@@ -506,17 +508,17 @@ public final class Alignment {
         if (at.isPresent()) {
             aligned(run, at.get());
         } else {
-            ask(run, 1);
+            attempt(run, 1);
         }
     }
 
-    /** Nothing is cut; the text says what would be. */
-    private void refuse(Run run, Position at, long cut, String how) {
+    /** Fails the partition with the range that would have to be truncated. */
+    private void refuse(Run run, Position at, long common, String how) {
         run.part()
                 .owner()
                 .failed(Failure.permanent("the logs diverge: " + how + "; the destination log ends at " + at.endOffset()
                         + " in epoch " + at.lastBatchEpoch() + "; aligning them would truncate "
-                        + (at.endOffset() - cut) + " offsets, [" + cut + ", " + at.endOffset()
+                        + (at.endOffset() - common) + " offsets, [" + common + ", " + at.endOffset()
                         + "); nothing was truncated because " + ConfigRules.UNCLEAN_ELECTION
                         + " is false. Use --recover --truncate-local to truncate them; with "
                         + "salvage=true they are saved to salvage files"));

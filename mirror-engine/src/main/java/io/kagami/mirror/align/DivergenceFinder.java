@@ -11,29 +11,29 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.BatchProbe.Outcome;
 import io.kagami.mirror.source.OffsetLookup;
-import io.kagami.mirror.source.OffsetLookup.Answer;
-import io.kagami.mirror.source.OffsetLookup.Question;
+import io.kagami.mirror.source.OffsetLookup.Request;
+import io.kagami.mirror.source.OffsetLookup.Response;
 import java.util.function.Consumer;
 
-/** Asks the source until it is known up to where the two logs are the same. Cuts nothing. Loop only. */
+/** Finds the offset up to which a destination log equals the source's. It changes nothing. Used on the mirror's loop only. */
 final class DivergenceFinder {
     private final MirrorContext mirror;
-    private final OffsetLookup questions;
+    private final OffsetLookup lookups;
     private final BatchProbe probe;
 
-    /** How it ended. */
+    /** The result of a search. */
     sealed interface Found {
         /**
-         * @param common up to where the logs are the same
-         * @param end where the local log ends when it is cut there: whole batches go, so the one that holds the offset goes as well
-         * @param sourceStart log start of the source
+         * @param common the logs are equal below this offset
+         * @param end the log end offset after truncating to {@code common}; lower if that lies inside a batch
+         * @param sourceStart the source's log start offset
          */
-        record Cut(long common, long end, long sourceStart) implements Found {}
+        record Point(long common, long end, long sourceStart) implements Found {}
 
-        /** Ask again, from the beginning, when the leader is known. */
-        record NoAnswer(String text) implements Found {}
+        /** A retriable failure: refresh the metadata and search again. */
+        record Unavailable(String text) implements Found {}
 
-        /** Asking again would not help. */
+        /** The source refused a request or contradicted itself. */
         record Refused(String text) implements Found {}
     }
 
@@ -45,13 +45,13 @@ final class DivergenceFinder {
             boolean epochsCompared,
             Consumer<Found> then) {}
 
-    DivergenceFinder(MirrorContext mirror, OffsetLookup questions, BatchProbe probe) {
+    DivergenceFinder(MirrorContext mirror, OffsetLookup lookups, BatchProbe probe) {
         this.mirror = mirror;
-        this.questions = questions;
+        this.lookups = lookups;
         this.probe = probe;
     }
 
-    /** @param bound offset from which on nothing is common, whatever the epochs say; the log end when only they decide */
+    /** @param bound an upper bound for the result, whatever the epochs say */
     void find(MirrorPartition id, Position at, long bound, Consumer<Found> then) {
         CutSearch.Local local =
                 new CutSearch.Local(at.startOffset(), at.endOffset(), at.lastBatchEpoch(), epoch -> mirror.local()
@@ -61,37 +61,38 @@ final class DivergenceFinder {
     }
 
     private void step(MirrorPartition id, CutSearch.Local local, Step step, Consumer<Found> then) {
-        int epoch = step instanceof Step.Ask ask ? ask.epoch() : -1;
+        int epoch = step instanceof Step.Ask request ? request.epoch() : -1;
         if (step instanceof Step.Lie lie) {
             then.accept(new Found.Refused(lie.text()));
             return;
         }
-        questions.ask(
-                new Question(id.topic(), id.partition(), epoch, answer -> onAnswer(id, local, step, answer, then)));
+        lookups.request(new Request(
+                id.topic(), id.partition(), epoch, response -> onResponse(id, local, step, response, then)));
     }
 
-    private void onAnswer(MirrorPartition id, CutSearch.Local local, Step step, Answer answer, Consumer<Found> then) {
-        if (answer.refused()) {
-            then.accept(new Found.Refused(answer.text()));
-        } else if (!answer.ok()) {
-            then.accept(new Found.NoAnswer(answer.text()));
-        } else if (step instanceof Step.Ask ask && answer.epochEnd() == null) {
+    private void onResponse(
+            MirrorPartition id, CutSearch.Local local, Step step, Response response, Consumer<Found> then) {
+        if (response.refused()) {
+            then.accept(new Found.Refused(response.text()));
+        } else if (!response.ok()) {
+            then.accept(new Found.Unavailable(response.text()));
+        } else if (step instanceof Step.Ask request && response.epochEnd() == null) {
             search(
-                    new Search(id, local, answer.sourceStart(), false, then),
-                    TailSearch.begin(local.start(), ask.cut()));
-        } else if (step instanceof Step.Ask ask) {
-            Step next = CutSearch.next(local, ask, answer.epochEnd());
+                    new Search(id, local, response.sourceStart(), false, then),
+                    TailSearch.begin(local.start(), request.cut()));
+        } else if (step instanceof Step.Ask request) {
+            Step next = CutSearch.next(local, request, response.epochEnd());
             if (next instanceof Step.Cut cut) {
-                compare(id, local, cut.offset(), answer.sourceStart(), then);
+                compare(id, local, cut.offset(), response.sourceStart(), then);
             } else {
                 step(id, local, next, then);
             }
         } else {
-            compare(id, local, ((Step.Cut) step).offset(), answer.sourceStart(), then);
+            compare(id, local, ((Step.Cut) step).offset(), response.sourceStart(), then);
         }
     }
 
-    /** What the epochs say is common is believed when the records are the same, too. */
+    /** Confirms the result of the epoch comparison by comparing batches. */
     private void compare(
             MirrorPartition id, CutSearch.Local local, long common, long sourceStart, Consumer<Found> then) {
         search(new Search(id, local, sourceStart, true, then), TailSearch.begin(local.start(), common));
@@ -99,51 +100,52 @@ final class DivergenceFinder {
 
     private void search(Search search, TailSearch.Step step) {
         if (step instanceof TailSearch.Step.Common same) {
-            cut(search.id(), search.local(), same.offset(), search.sourceStart(), search.then());
+            finish(search.id(), search.local(), same.offset(), search.sourceStart(), search.then());
             return;
         }
-        TailSearch.Step.Compare asked = (TailSearch.Step.Compare) step;
-        probe.compare(search.id(), asked.below(), outcome -> {
-            if (outcome instanceof Outcome.NoAnswer no) {
-                search.then().accept(new Found.NoAnswer(no.text()));
+        TailSearch.Step.Compare requested = (TailSearch.Step.Compare) step;
+        probe.compare(search.id(), requested.below(), outcome -> {
+            if (outcome instanceof Outcome.Unavailable no) {
+                search.then().accept(new Found.Unavailable(no.text()));
             } else if (outcome instanceof Outcome.Compared at) {
-                search(search, TailSearch.next(asked, at.base(), at.next(), at.verdict()));
+                search(search, TailSearch.next(requested, at.base(), at.next(), at.verdict()));
             } else if (outcome instanceof Outcome.Beyond beyond && !search.epochsCompared()) {
-                onAbsent(search, asked, beyond);
+                onAbsent(search, requested, beyond);
             } else {
-                search(search, TailSearch.none(asked));
+                search(search, TailSearch.none(requested));
             }
         });
     }
 
     /** A batch that is out of range was lost by the source, unless its log start offset has passed the batch by now. */
-    private void onAbsent(Search search, TailSearch.Step.Compare asked, Outcome.Beyond batch) {
+    private void onAbsent(Search search, TailSearch.Step.Compare requested, Outcome.Beyond batch) {
         if (!batch.outOfRange()) {
             search.then()
-                    .accept(new Found.NoAnswer(
+                    .accept(new Found.Unavailable(
                             "waiting for the source's high watermark to reach offset " + batch.next()));
             return;
         }
-        questions.ask(new Question(search.id().topic(), search.id().partition(), -1, answer -> {
-            if (answer.ok()) {
+        lookups.request(new Request(search.id().topic(), search.id().partition(), -1, response -> {
+            if (response.ok()) {
                 TailSearch.Verdict verdict =
-                        answer.sourceStart() >= batch.next() ? TailSearch.Verdict.UNKNOWN : TailSearch.Verdict.OTHER;
-                search(search, TailSearch.next(asked, batch.base(), batch.next(), verdict));
+                        response.sourceStart() >= batch.next() ? TailSearch.Verdict.UNKNOWN : TailSearch.Verdict.OTHER;
+                search(search, TailSearch.next(requested, batch.base(), batch.next(), verdict));
             } else {
-                search.then().accept(new Found.NoAnswer(answer.text()));
+                search.then().accept(new Found.Unavailable(response.text()));
             }
         }));
     }
 
-    private void cut(MirrorPartition id, CutSearch.Local local, long common, long sourceStart, Consumer<Found> then) {
+    private void finish(
+            MirrorPartition id, CutSearch.Local local, long common, long sourceStart, Consumer<Found> then) {
         if (common >= local.end()) {
-            then.accept(new Found.Cut(common, common, sourceStart));
+            then.accept(new Found.Point(common, common, sourceStart));
             return;
         }
         mirror.onLoop(
                 mirror.local().endIfTruncated(id, common),
-                end -> then.accept(new Found.Cut(common, end, sourceStart)),
+                end -> then.accept(new Found.Point(common, end, sourceStart)),
                 failure -> then.accept(
-                        new Found.NoAnswer("the destination log cannot be read: " + Texts.reason(failure))));
+                        new Found.Unavailable("the destination log cannot be read: " + Texts.reason(failure))));
     }
 }

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
 final class ExistingLogCheck {
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final DivergenceFinder cuts;
+    private final DivergenceFinder divergence;
     private final LocalTopic topic;
     private final Set<Permit> permits;
     private final Consumer<TruncationPreview> done;
@@ -36,19 +36,19 @@ final class ExistingLogCheck {
     ExistingLogCheck(
             MirrorContext mirror,
             SourceCluster source,
-            DivergenceFinder cuts,
+            DivergenceFinder divergence,
             LocalTopic topic,
             Set<Permit> permits,
             Consumer<TruncationPreview> done) {
         this.mirror = mirror;
         this.source = source;
-        this.cuts = cuts;
+        this.divergence = divergence;
         this.topic = topic;
         this.permits = permits;
         this.done = done;
     }
 
-    void look(List<KnownCommon.Memory> sourceMemory) {
+    void check(List<KnownCommon.Memory> sourceMemory) {
         open = topic.partitions();
         for (int p = 0; p < topic.partitions(); p++) {
             MirrorPartition id = new MirrorPartition(mirror.name(), topic.name(), topic.topicId(), p);
@@ -59,37 +59,37 @@ final class ExistingLogCheck {
             } else if (at.get().startOffset() == at.get().endOffset()) {
                 finishedOne();
             } else {
-                look(id, at.get(), bound(mirror, source, id, sourceMemory.get(p)));
+                check(id, at.get(), bound(mirror, source, id, sourceMemory.get(p)));
             }
         }
     }
 
-    /** Up to where the local log is known to be common with the source, by what both remember. */
+    /** The position up to which the logs are known to be equal, from the stops and truncations that both clusters have recorded. */
     static Optional<LastPosition> bound(
             MirrorContext mirror, SourceCluster source, MirrorPartition id, KnownCommon.Memory sourceMemory) {
         return KnownCommon.of(mirror.journal().memory(source.pinned(), id.topicId(), id.partition()), sourceMemory);
     }
 
-    private void look(MirrorPartition id, Position at, Optional<LastPosition> bound) {
+    private void check(MirrorPartition id, Position at, Optional<LastPosition> bound) {
         if (bound.isEmpty()) {
             if (permits.contains(Permit.FROM_SCRATCH)) {
                 permitted.add(new Range(id.partition(), at.startOffset(), at.endOffset(), ""));
                 finishedOne();
             } else {
-                wouldCut(unrelated, id, at, at.startOffset(), "");
+                addRange(unrelated, id, at, at.startOffset(), "");
             }
             return;
         }
-        cuts.find(id, at, bound.get().endOffset(), found -> {
-            if (found instanceof Found.Cut cut) {
-                boolean gap = cut.sourceStart() > at.endOffset();
-                long from = gap ? at.startOffset() : cut.end();
+        divergence.find(id, at, bound.get().endOffset(), found -> {
+            if (found instanceof Found.Point point) {
+                boolean gap = point.sourceStart() > at.endOffset();
+                long from = gap ? at.startOffset() : point.end();
                 if (from < at.endOffset() && !permits.contains(Permit.TRUNCATE_LOCAL)) {
-                    onlyMarks(mirror, id, at, cut, bound.get(), only -> {
+                    onlyMarks(mirror, id, at, point, bound.get(), only -> {
                         if (only && !gap) {
                             finishedOne();
                         } else {
-                            wouldCutOwn(id, at, from, bound.get());
+                            addDivergedRange(id, at, from, bound.get());
                         }
                     });
                     return;
@@ -97,7 +97,7 @@ final class ExistingLogCheck {
                 if (from < at.endOffset()) {
                     permitted.add(new Range(id.partition(), from, at.endOffset(), ""));
                 }
-            } else if (found instanceof Found.NoAnswer no) {
+            } else if (found instanceof Found.Unavailable no) {
                 problems.add("partition " + id.partition() + ": the request to the source failed: " + no.text());
             } else {
                 problems.add("partition " + id.partition() + ": " + ((Found.Refused) found).text());
@@ -107,34 +107,34 @@ final class ExistingLogCheck {
     }
 
     /**
-     * Whether behind the last mirrored position the log has nothing but what the stop itself wrote: then no record of anybody is cut, and nobody
-     * needs to be asked. {@code false} also when that cannot be read.
+     * Checks whether only a stop's control records follow the last mirrored offset. Truncating those needs no permit. The result is false if the log cannot
+     * be read.
      */
     static void onlyMarks(
             MirrorContext mirror,
             MirrorPartition id,
             Position at,
-            Found.Cut cut,
+            Found.Point point,
             LastPosition bound,
             Consumer<Boolean> then) {
-        if (cut.common() != bound.endOffset()) {
+        if (point.common() != bound.endOffset()) {
             then.accept(false);
             return;
         }
         mirror.onLoop(
-                mirror.local().stopMarks(id, cut.common()),
+                mirror.local().stopMarks(id, point.common()),
                 marks -> then.accept(marks.endOffset() == at.endOffset()),
                 failure -> then.accept(false));
     }
 
-    private void wouldCutOwn(MirrorPartition id, Position at, long from, LastPosition bound) {
+    private void addDivergedRange(MirrorPartition id, Position at, long from, LastPosition bound) {
         String last = ", last mirrored position " + bound.endOffset() + " at the failover of "
                 + Instant.ofEpochMilli(bound.stoppedAtMs());
-        wouldCut(diverged, id, at, from, last);
+        addRange(diverged, id, at, from, last);
     }
 
-    /** Offsets and, when the log tells them, times of what is in the way. */
-    private void wouldCut(List<Range> kind, MirrorPartition id, Position at, long from, String more) {
+    /** Adds the range from {@code from} to the log end, with its timestamps if they are available. */
+    private void addRange(List<Range> kind, MirrorPartition id, Position at, long from, String more) {
         mirror.onLoop(
                 mirror.local().times(id, from),
                 found -> {

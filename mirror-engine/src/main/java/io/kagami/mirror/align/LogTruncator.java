@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes local records: groups that are beyond go back first, the bytes are salvaged, the ledger says it, where old mirrors ended is
- * forgotten as far as it is beyond, and only then the log is cut, once. Every step may be run again after a crash: the ledger takes an entry once, and the salvage file has the same name. Loop only.
+ * Truncates a destination log in this order: rewind groups, salvage the bytes, write the ledger entry, lower stored stop positions, truncate. Each step
+ * can be repeated after a crash, because the ledger ignores duplicates and the salvage file keeps its name. Used on the mirror's loop only.
  */
 final class LogTruncator {
     private static final Logger LOG = LoggerFactory.getLogger(LogTruncator.class);
@@ -29,20 +29,20 @@ final class LogTruncator {
     private final MirrorContext mirror;
 
     /**
-     * What is to be done.
+     * One truncation.
      *
-     * @param cut nothing local remains at or above it; of a restart the local start
-     * @param restartAt where the log begins anew, empty; -1 when it is cut only
-     * @param firstLost of the ledger entry
-     * @param lastLost of the ledger entry
-     * @param mark of the ledger entry
-     * @param rewindTo committed offsets above go back to it; -1 for none
-     * @param why a sentence for the ledger
-     * @param allReplicas wait for those that are out of sync as well
+     * @param truncateTo no record remains at or above this offset; the log start offset if the log is emptied
+     * @param restartAt the start offset of the emptied log, or -1 if only its tail is truncated
+     * @param firstLost for the ledger entry
+     * @param lastLost for the ledger entry
+     * @param mark identifies the ledger entry
+     * @param rewindTo higher committed offsets are rewound to this one; -1 for no rewind
+     * @param why the reason in the ledger entry
+     * @param allReplicas whether to wait for out-of-sync replicas too
      */
     record Plan(
             Kind kind,
-            long cut,
+            long truncateTo,
             long restartAt,
             long firstLost,
             long lastLost,
@@ -55,7 +55,7 @@ final class LogTruncator {
         this.mirror = mirror;
     }
 
-    /** One of the consumers runs, unless {@code current} says that nobody wants it any more. */
+    /** Exactly one of the callbacks runs, unless {@code current} has become false. */
     void run(PartitionAlignment part, Plan plan, BooleanSupplier current, Runnable done, Consumer<Throwable> failed) {
         Optional<Position> local = mirror.local().position(part.id());
         if (local.isEmpty()) {
@@ -69,11 +69,17 @@ final class LogTruncator {
         mirror.onLoop(
                 before,
                 entry -> {
-                    Runnable calledOff = () -> takeBack(plan, at, entry);
+                    Runnable cancelled = () -> takeBack(plan, at, entry);
                     if (current.getAsBoolean()) {
-                        lower(part, plan, current, () -> cut(part, plan, current, done, failed), calledOff, failed);
+                        lower(
+                                part,
+                                plan,
+                                current,
+                                () -> truncate(part, plan, current, done, failed),
+                                cancelled,
+                                failed);
                     } else {
-                        calledOff.run();
+                        cancelled.run();
                     }
                 },
                 failure -> {
@@ -83,9 +89,9 @@ final class LogTruncator {
                 });
     }
 
-    /** What the source deleted is lost whether anything is cut here or not, and a repeat may come after the cut was made. */
+    /** Retracts the entry of a cancelled truncation. A retention gap is a loss in any case, and a repeated run may follow a completed truncation. */
     private void takeBack(Plan plan, Position at, LedgerEntry entry) {
-        if (plan.kind() != Kind.RETENTION_GAP && cuts(plan, at)) {
+        if (plan.kind() != Kind.RETENTION_GAP && removesRecords(plan, at)) {
             mirror.ledger().takeBack(entry, mirror.executor().nowMs()).whenComplete((nothing, failure) -> {
                 if (failure != null) {
                     LOG.atWarn()
@@ -97,23 +103,23 @@ final class LogTruncator {
         }
     }
 
-    private static boolean cuts(Plan plan, Position at) {
-        return Math.max(at.startOffset(), plan.cut()) < at.endOffset();
+    private static boolean removesRecords(Plan plan, Position at) {
+        return Math.max(at.startOffset(), plan.truncateTo()) < at.endOffset();
     }
 
-    /** A stop that comes now waits for it: the position that it stores is its own. */
+    /** Counts as a write, so that a concurrent stop stores its position afterwards. */
     private void lower(
             PartitionAlignment part,
             Plan plan,
             BooleanSupplier current,
             Runnable done,
-            Runnable calledOff,
+            Runnable cancelled,
             Consumer<Throwable> failed) {
         change(
                 part,
-                mirror.journal().lowerPositions(part.id().topicId(), part.id().partition(), plan.cut()),
+                mirror.journal().lowerPositions(part.id().topicId(), part.id().partition(), plan.truncateTo()),
                 current,
-                lowered -> (current.getAsBoolean() ? done : calledOff).run(),
+                lowered -> (current.getAsBoolean() ? done : cancelled).run(),
                 failure -> {
                     if (current.getAsBoolean()) {
                         failed.accept(failure);
@@ -121,15 +127,15 @@ final class LogTruncator {
                 });
     }
 
-    private void cut(
+    private void truncate(
             PartitionAlignment part, Plan plan, BooleanSupplier current, Runnable done, Consumer<Throwable> failed) {
         part.onTruncation();
-        CompletionStage<Position> cut = plan.restartAt() >= 0
+        CompletionStage<Position> truncation = plan.restartAt() >= 0
                 ? mirror.local().restartAt(part.id(), plan.restartAt())
-                : mirror.local().truncateTo(part.id(), plan.cut());
+                : mirror.local().truncateTo(part.id(), plan.truncateTo());
         change(
                 part,
-                cut,
+                truncation,
                 current,
                 at -> {
                     LOG.atWarn()
@@ -148,7 +154,7 @@ final class LogTruncator {
                 });
     }
 
-    /** The log is being changed: whoever waits until the mirror leaves it alone waits for this as for an append. */
+    /** Tracks a change to the log as a write in flight, for which a pause or a stop waits. */
     <T> void change(
             PartitionAlignment part,
             CompletionStage<T> change,
@@ -262,7 +268,7 @@ final class LogTruncator {
                 .thenAccept(rewound -> {});
     }
 
-    /** The mark holds the group as well: several may be at the same offset. */
+    /** The mark includes the group, because several groups can have the same offset. */
     private LedgerEntry rewound(PartitionAlignment part, Plan plan, String group, long from) {
         long mark = (plan.mark() << 32) ^ (group.hashCode() & 0xffff_ffffL);
         return new LedgerEntry(
@@ -281,14 +287,14 @@ final class LogTruncator {
     }
 
     private CompletionStage<Optional<Salvaged>> salvage(PartitionAlignment part, Plan plan, Position at) {
-        long from = Math.max(at.startOffset(), plan.cut());
+        long from = Math.max(at.startOffset(), plan.truncateTo());
         return mirror.config().salvage() && from < at.endOffset()
                 ? mirror.local().salvage(part.id(), from, at.endOffset())
                 : CompletableFuture.completedFuture(Optional.empty());
     }
 
     private LedgerEntry entry(PartitionAlignment part, Plan plan, Position at, Optional<Salvaged> salvaged) {
-        String kept = !cuts(plan, at) || salvaged.isPresent()
+        String kept = !removesRecords(plan, at) || salvaged.isPresent()
                 ? ""
                 : mirror.config().salvage() ? "; nothing to salvage" : "; not salvaged";
         return new LedgerEntry(
@@ -301,7 +307,7 @@ final class LogTruncator {
                 plan.firstLost(),
                 plan.lastLost(),
                 plan.mark(),
-                // what is salvaged at a gap lies before it; nobody knows how much the gap itself took
+                // Salvaged bytes precede a gap; the size of the gap is unknown.
                 plan.kind() == Kind.RETENTION_GAP
                         ? -1
                         : salvaged.map(Salvaged::bytes).orElse(-1L),

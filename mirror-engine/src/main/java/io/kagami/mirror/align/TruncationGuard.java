@@ -10,8 +10,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * A last look before local records are cut, or an empty log is put at another offset, by what a source said: it must still be that cluster
- * with that topic, and must not mirror the topic from here. Loop only.
+ * The final check before a log is truncated or moved: the source must still be the same cluster with the same topic, and must not mirror that topic from
+ * this cluster. Used on the mirror's loop only.
  */
 final class TruncationGuard {
     private final SourceCluster source;
@@ -20,20 +20,20 @@ final class TruncationGuard {
         this.source = source;
     }
 
-    /** Whatever the epochs say of it: its records have nothing to do with ours. */
+    /** A recreated topic is unrelated to the copy, even if their epochs match. */
     Failure anotherTopic(PartitionAlignment part) {
         return Failure.permanent(Texts.recreated(
                         source.topicId(part.id().topic()),
                         part.fetch().sourceKey().topicId()) + "; nothing was truncated");
     }
 
-    /** One of the two runs, in a turn, unless {@code current} says that nobody wants it any more. */
-    void look(PartitionAlignment part, BooleanSupplier current, Runnable cut, Consumer<Failure> refused) {
-        ask(
+    /** Exactly one of the callbacks runs, on the loop, unless {@code current} has become false. */
+    void check(PartitionAlignment part, BooleanSupplier current, Runnable proceed, Consumer<Failure> refused) {
+        request(
                 part,
                 () -> {
                     if (current.getAsBoolean()) {
-                        cut.run();
+                        proceed.run();
                     }
                 },
                 why -> {
@@ -43,18 +43,19 @@ final class TruncationGuard {
                 });
     }
 
-    private void ask(PartitionAlignment part, Runnable cut, Consumer<Failure> refused) {
+    private void request(PartitionAlignment part, Runnable proceed, Consumer<Failure> refused) {
         source.metadata(
                 List.of(part.id().topic()),
-                answer -> {
-                    ClusterMetadata.Topic topic = answer.topics().get(part.id().topic());
+                metadata -> {
+                    ClusterMetadata.Topic topic =
+                            metadata.topics().get(part.id().topic());
                     if (topic == null || topic.errorCode() != 0) {
                         refused.accept(Failure.realign(
                                 "nothing was truncated because the topic is missing from the source metadata"));
                     } else if (!source.same(part.fetch().sourceKey())) {
                         refused.accept(anotherTopic(part));
                     } else {
-                        unlessLooped(part, cut, refused);
+                        unlessLooped(part, proceed, refused);
                     }
                 },
                 failure -> refused.accept(
@@ -62,15 +63,15 @@ final class TruncationGuard {
                                 + Texts.reason(failure))));
     }
 
-    private void unlessLooped(PartitionAlignment part, Runnable cut, Consumer<Failure> refused) {
-        source.mirrors().paths(answer -> {
+    private void unlessLooped(PartitionAlignment part, Runnable proceed, Consumer<Failure> refused) {
+        source.mirrors().paths(metadata -> {
             Optional<Failure> loop = source.mirrors().loop(part.id().topic());
-            if (!answer.ok()) {
-                refused.accept(Failure.realign(answer.failure()));
+            if (!metadata.ok()) {
+                refused.accept(Failure.realign(metadata.failure()));
             } else if (loop.isPresent()) {
                 refused.accept(loop.get());
             } else {
-                cut.run();
+                proceed.run();
             }
         });
     }

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What of the local log has to go, and what the ledger says of it, for each of the reasons that there are. {@link LogTruncator} does it, after a
- * last look of {@link TruncationGuard}. What follows runs only while {@code current}; when it does not work out the partition fails. Loop only.
+ * Plans the truncation and ledger entry for a divergence, a recopy or a retention gap, and passes them through {@link TruncationGuard} to {@link
+ * LogTruncator}. Continuations run only while {@code current} is true; an error fails the partition. Used on the mirror's loop only.
  */
 final class TruncationPlanner {
     private static final Logger LOG = LoggerFactory.getLogger(TruncationPlanner.class);
@@ -45,16 +45,16 @@ final class TruncationPlanner {
     }
 
     /**
-     * What the source does not have.
+     * Truncates the records that the source does not have.
      *
-     * @param cut where the log ends afterwards
-     * @param all whether replicas that are out of sync are awaited as well
+     * @param truncateTo the log end offset afterwards
+     * @param all whether to wait for out-of-sync replicas too
      */
-    void uncommon(
+    void truncateTail(
             PartitionAlignment part,
             BooleanSupplier current,
             Position at,
-            long cut,
+            long truncateTo,
             Kind kind,
             boolean all,
             Runnable then) {
@@ -63,12 +63,16 @@ final class TruncationPlanner {
                 ? "truncated to the last offset in common with the source, which was in leader epoch " + epoch
                 : "truncated to the last offset in common with the source, to resume mirroring";
         long mark = upTo(kind == Kind.TRUNCATED ? epoch : command(part), at.endOffset());
-        run(part, current, new LogTruncator.Plan(kind, cut, -1, cut, at.endOffset() - 1, mark, cut, why, all), then);
+        run(
+                part,
+                current,
+                new LogTruncator.Plan(kind, truncateTo, -1, truncateTo, at.endOffset() - 1, mark, truncateTo, why, all),
+                then);
     }
 
-    /** Everything: the log begins anew where the source's begins. */
+    /** Empties the log and moves it to the source's log start offset. */
     void all(PartitionAlignment part, BooleanSupplier current, Position at, Runnable then) {
-        // what the source deleted before it was copied is missing as well
+        // Records that the source deleted before they were mirrored are lost too.
         long missing = Math.max(at.endOffset(), part.fetch().sourceStart());
         LogTruncator.Plan plan = new LogTruncator.Plan(
                 Kind.FAILBACK_CUT,
@@ -87,14 +91,14 @@ final class TruncationPlanner {
     }
 
     /**
-     * A mark of the ledger for what is lost before {@code end}: a leader that is none any more may have sent the same again, and more, and the
-     * source may have deleted more by the time that a step is run again. That is another loss.
+     * Combines a ledger mark with the end of the lost range. A repeated step can lose a longer range, if a deposed leader sent more records or the source
+     * deleted more, and that needs its own entry.
      */
     private static long upTo(long mark, long end) {
         return mark ^ Long.rotateLeft(end, Integer.SIZE);
     }
 
-    /** Index of the record that the topic is mirrored by: what is cut at the same offset after another stop and start is another loss. */
+    /** The metadata index of the start or recover. It distinguishes truncations at the same offset after different failovers. */
     private long command(PartitionAlignment part) {
         return mirror.cluster()
                 .topic(part.id().topic())
@@ -102,7 +106,7 @@ final class TruncationPlanner {
                 .orElse(0L);
     }
 
-    /** The source deleted what comes next: the log begins anew where the source's begins now, or the partition fails, by policy or to keep its records. */
+    /** Handles a retention gap: the log restarts at the source's log start offset, or the partition fails, by policy or to keep its records. */
     void gap(
             PartitionAlignment part,
             BooleanSupplier current,
@@ -113,7 +117,7 @@ final class TruncationPlanner {
         String text = "the source deleted offsets " + firstMissing + " to " + (sourceStart - 1)
                 + " before they were mirrored";
         if (mirror.config().haltOnRetentionGap()) {
-            halt(part, current, firstMissing, sourceStart, text + "; retention.gap.policy is halt", howToGoOn());
+            halt(part, current, firstMissing, sourceStart, text + "; retention.gap.policy is halt", howToContinue());
             return;
         }
         Runnable restart = () -> restart(part, current, at, firstMissing, sourceStart, text, then);
@@ -173,7 +177,7 @@ final class TruncationPlanner {
                 .addKeyValue("sourceStart", sourceStart)
                 .log("Retention gap: the destination log restarts at the source log start offset");
         part.onRetentionGap(text);
-        // the start is the mark: asked again after a crash, the source may have deleted more
+        // The start offset is the mark, because the gap may have grown after a crash.
         LogTruncator.Plan plan = new LogTruncator.Plan(
                 Kind.RETENTION_GAP,
                 at.startOffset(),
@@ -190,7 +194,7 @@ final class TruncationPlanner {
         });
     }
 
-    /** The loss is as real as if the mirror went on. */
+    /** Records the gap, which is a loss even though mirroring halts, and fails the partition. */
     private void halt(
             PartitionAlignment part,
             BooleanSupplier current,
@@ -207,7 +211,7 @@ final class TruncationPlanner {
                 Kind.RETENTION_GAP,
                 firstMissing,
                 sourceStart - 1,
-                ~sourceStart, // another one than that of going on, which says where the bytes are
+                ~sourceStart, // distinct from the entry for continuing
                 -1,
                 text + "; nothing was truncated on the destination",
                 null);
@@ -226,7 +230,7 @@ final class TruncationPlanner {
                 });
     }
 
-    private String howToGoOn() {
+    private String howToContinue() {
         return ". To continue at the source's log start offset, run kagami configs "
                 + "--alter --entity-type cluster-mirrors --entity-name " + mirror.name()
                 + " --add-config retention.gap.policy=continue and then recover the topic";
@@ -238,7 +242,7 @@ final class TruncationPlanner {
             boolean storage = Causes.of(failure) instanceof StorageFault;
             part.owner().failed(storage ? Failure.storage(text) : Failure.realign(text));
         };
-        guard.look(part, current, () -> truncator.run(part, plan, current, then, broken), why -> part.owner()
+        guard.check(part, current, () -> truncator.run(part, plan, current, then, broken), why -> part.owner()
                 .failed(why));
     }
 }

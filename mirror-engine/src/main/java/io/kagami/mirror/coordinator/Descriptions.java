@@ -117,7 +117,7 @@ final class Descriptions {
                 part.details().isEmpty() ? null : String.join("; ", part.details()));
     }
 
-    /** What so many records take when they are like those that are here; -1 when none is. */
+    /** Estimates the size of the records from the log's average; -1 if the log is empty. */
     private static long bytes(long records, Position at) {
         long offsets = at.endOffset() - at.startOffset();
         return offsets == 0 ? -1 : Math.round((double) at.sizeInBytes() / offsets * records);

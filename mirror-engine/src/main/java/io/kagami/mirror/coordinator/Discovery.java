@@ -32,12 +32,15 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Every refresh interval: new topics, grown and vanished ones, loops, leader epochs, log starts. A failing round is tried again soon. Loop only. */
+/**
+ * Refreshes the source's metadata periodically, and acts on new, grown, deleted and recreated topics and on mirror loops. A failed round is retried with
+ * backoff. Used on the mirror's loop only.
+ */
 final class Discovery {
     private static final Logger LOG = LoggerFactory.getLogger(Discovery.class);
     private static final long RETRY_INITIAL_MS = 100;
     private static final long RETRY_MAX_MS = 5000;
-    /** Time between the two looks that must agree before a topic counts as deleted. */
+    /** Time between the two refreshes that must agree before a topic counts as deleted. */
     private static final long CONFIRM_MS = 5000;
 
     private final MirrorContext mirror;
@@ -48,7 +51,7 @@ final class Discovery {
     private final ExcludedTopics exclusion;
 
     private final UnmirroredTopics unmirrored;
-    /** Topics not (wholly) seen at the source at the last look, and when they were missed first. */
+    /** Topics that were absent or had lost partitions in the last refresh, and since when. */
     private final Map<String, Long> missing = new HashMap<>();
 
     private MirrorExecutor.Cancel timer = () -> {};
@@ -70,9 +73,9 @@ final class Discovery {
         this.unmirrored = new UnmirroredTopics(mirror.name());
     }
 
-    /** Begins a round now, or right after the one that runs. */
+    /** Starts a round now, or directly after the running one. */
     void run() {
-        if (closed || source.isForeign()) {
+        if (closed || source.isWrongCluster()) {
             return;
         }
         if (running) {
@@ -115,13 +118,13 @@ final class Discovery {
                 || entries.stream().anyMatch(entry -> entry.contains("."));
     }
 
-    /** Selections or the interval may be others now. What is excluded is paused at once, also while the source is away. */
+    /** Applies changed filters and intervals. Excluded topics are paused even if the source is down. */
     void configured() {
         exclusion.pause();
         run();
     }
 
-    /** A leader said that it does not know the topic: look soon. */
+    /** Schedules an early refresh, because a source broker does not know the topic. */
     void suspect(String topic) {
         if (!missing.containsKey(topic)) {
             schedule(RETRY_INITIAL_MS);
@@ -143,18 +146,18 @@ final class Discovery {
         return names;
     }
 
-    private void round(ClusterMetadata answer) {
+    private void round(ClusterMetadata metadata) {
         running = false;
         if (closed) {
             return;
         }
         failures = 0;
         mirror.meters().refreshed(mirror.executor().elapsedMs());
-        // a broker that has just started knows nothing yet: its silence is no evidence
-        boolean informed = !answer.nodes().isEmpty() && answer.controllerId() >= 0;
-        Map<String, MetadataDiff.Source> there = new HashMap<>();
+        // A broker that has just started may not know any topic yet.
+        boolean informed = !metadata.nodes().isEmpty() && metadata.controllerId() >= 0;
+        Map<String, MetadataDiff.Source> onSource = new HashMap<>();
         Set<String> unreadable = new HashSet<>();
-        for (ClusterMetadata.Topic topic : answer.topics().values()) {
+        for (ClusterMetadata.Topic topic : metadata.topics().values()) {
             if (topic.internal()
                     && mirror.cluster()
                             .topic(topic.name())
@@ -164,7 +167,7 @@ final class Discovery {
             }
             Errors error = Errors.forCode(topic.errorCode());
             if (error == Errors.NONE) {
-                there.put(
+                onSource.put(
                         topic.name(),
                         new MetadataDiff.Source(
                                 topic.name(),
@@ -181,7 +184,7 @@ final class Discovery {
                     new MetadataDiff.Local(topic.name(), topic.sourceTopicId(), topic.partitions(), topic.desired()));
             taken.add(topic.name());
         }
-        for (String name : there.keySet()) {
+        for (String name : onSource.keySet()) {
             if (mirror.cluster().topic(name).isPresent()) {
                 taken.add(name);
             }
@@ -192,21 +195,21 @@ final class Discovery {
                 && mirror.config().isSecured()
                 && locals.isEmpty()
                 && unreadable.isEmpty()
-                && there.keySet().stream().noneMatch(include::includes);
+                && onSource.keySet().stream().noneMatch(include::includes);
         List<Finding> findings = MetadataDiff.compare(
                 locals,
                 taken,
-                there,
+                onSource,
                 unreadable,
                 mirror.config().discovery(),
                 mirror.config().exclude());
         long next = mirror.options().refreshIntervalMs();
         // A new mirror that sees no topic usually waits for its ACLs.
-        if (act(findings, answer, informed) || nothingVisible || (locals.isEmpty() && !unreadable.isEmpty())) {
+        if (act(findings, metadata, informed) || nothingVisible || (locals.isEmpty() && !unreadable.isEmpty())) {
             next = Math.min(next, CONFIRM_MS);
         }
-        source.mirrors().paths(told -> {
-            if (told.ok() && !closed) {
+        source.mirrors().paths(reported -> {
+            if (reported.ok() && !closed) {
                 checkLoops();
             }
         });
@@ -218,8 +221,8 @@ final class Discovery {
         schedule(next);
     }
 
-    /** True when a second look is wanted soon. */
-    private boolean act(List<Finding> findings, ClusterMetadata answer, boolean informed) {
+    /** Returns whether a missing topic needs an early refresh to confirm it. */
+    private boolean act(List<Finding> findings, ClusterMetadata metadata, boolean informed) {
         List<String> fresh = new ArrayList<>();
         Set<String> due = new HashSet<>();
         SortedSet<String> blocked = new TreeSet<>();
@@ -245,7 +248,7 @@ final class Discovery {
                 identified.put(known.topic(), known.is());
             } else if (finding instanceof Finding.Grown grown) {
                 due.add(grown.topic());
-                grow(grown, answer);
+                grow(grown, metadata);
             } else if (finding instanceof Finding.Shrunk shrunk) {
                 onSuspicion(
                         shrunk.topic(),
@@ -254,7 +257,7 @@ final class Discovery {
                         "the topic has " + shrunk.to() + " partitions on the source and " + shrunk.from()
                                 + " on the destination");
             } else if (finding instanceof Finding.Excluded) {
-                exclusion.pause(); // all of them at once
+                exclusion.pause(); // covers all excluded topics
             } else if (finding instanceof Finding.Occupied taken) {
                 blocked.add(taken.topic());
             } else {
@@ -269,7 +272,7 @@ final class Discovery {
         missing.putAll(stillMissing);
         if (!fresh.isEmpty() && !creating) {
             creating = true;
-            starter.startAll(fresh, answer, Set.of(), this::onCreated);
+            starter.startAll(fresh, metadata, Set.of(), this::onCreated);
         }
         return firstTime;
     }
@@ -292,7 +295,7 @@ final class Discovery {
                         .log("Failed to store source topic IDs; retrying at the next metadata refresh"));
     }
 
-    /** Sentences on topics that are not mirrored although it looks as if they should be, bounded. */
+    /** Explains why topics are not mirrored. The list is bounded. */
     List<String> notes() {
         List<String> notes = new ArrayList<>(exclusion.notes());
         notes.addAll(unmirrored.notes());
@@ -307,7 +310,7 @@ final class Discovery {
         return notes;
     }
 
-    /** Fails the partitions from {@code first} on at the second look in a row that finds them missing. */
+    /** Fails the partitions from {@code first} upwards if two consecutive refreshes lack them. */
     private void onSuspicion(String topic, int first, Map<String, Long> stillMissing, String text) {
         Long since = missing.get(topic);
         if (since == null) {
@@ -315,7 +318,7 @@ final class Discovery {
             return;
         }
         stillMissing.put(topic, since);
-        // a broker with stale metadata may deny what its leaders still serve
+        // A broker with stale metadata may omit partitions that their leaders still serve.
         leaders.statuses(List.of(topic), statuses -> {
             if (statuses.all()
                     .noneMatch(part ->
@@ -325,9 +328,9 @@ final class Discovery {
         });
     }
 
-    private void grow(Finding.Grown grown, ClusterMetadata answer) {
+    private void grow(Finding.Grown grown, ClusterMetadata metadata) {
         int epoch = -1;
-        for (PartitionInfo info : answer.topics().get(grown.topic()).partitions()) {
+        for (PartitionInfo info : metadata.topics().get(grown.topic()).partitions()) {
             if (info.partition() >= grown.from()) {
                 epoch = Math.max(epoch, info.leaderEpoch());
             }
@@ -367,7 +370,7 @@ final class Discovery {
         }
     }
 
-    /** Two clusters that began to mirror a topic from each other at the same time both find out here, and both fail. */
+    /** Fails both sides if two clusters started to mirror a topic from each other concurrently. */
     private void checkLoops() {
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
             if (topic.desired() == Desired.MIRRORING) {

@@ -15,7 +15,10 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Topics that {@code topics.exclude} matches although they are mirrored: they are paused, never made writable. Asks nothing of the source. Loop only. */
+/**
+ * Pauses mirror topics that {@code topics.exclude} has come to match. It never makes them writable, and does not need the source. Used on the mirror's
+ * loop only.
+ */
 final class ExcludedTopics {
     private static final Logger LOG = LoggerFactory.getLogger(ExcludedTopics.class);
     private static final int NAMED_MAX = 10;
@@ -32,7 +35,7 @@ final class ExcludedTopics {
         this.mirror = mirror;
     }
 
-    /** Pauses those that run, in one change. */
+    /** Pauses all excluded topics with one metadata record. */
     void pause() {
         Map<String, String> excluded = excluded(Desired.MIRRORING);
         if (excluded.isEmpty() || pausing) {
@@ -61,7 +64,7 @@ final class ExcludedTopics {
                 });
     }
 
-    /** Name to the rule that matches. */
+    /** Maps each excluded topic to the matching pattern. */
     private Map<String, String> excluded(Desired desired) {
         Map<String, String> excluded = new TreeMap<>();
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
@@ -92,7 +95,7 @@ final class ExcludedTopics {
         return notes;
     }
 
-    /** Says of paused topics why they are, and how they get out of it; bounded. */
+    /** Names the paused topics and their patterns, up to a limit. */
     private List<String> pausedNotes() {
         Map<String, String> paused = excluded(Desired.PAUSED);
         if (paused.isEmpty()) {

@@ -22,15 +22,15 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * A topic that exists here, with the same id, is to be mirrored: accepted only if none of its records would be cut, or if the operator
- * permits it. The partitions find their cut again when they align; this is the look before. Loop only.
+ * Starts mirroring into an existing topic with the source's topic id, if no record would be truncated or the command permits it. This is a preview:
+ * alignment determines the actual truncation. Used on the mirror's loop only.
  */
 final class ExistingTopicCheck {
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final PartitionLeaders leaders;
     private final ClusterMetadata.Topic topic;
-    private final LocalTopic here;
+    private final LocalTopic destination;
     private final Set<Permit> permits;
     private final Consumer<TopicResult> done;
 
@@ -39,47 +39,47 @@ final class ExistingTopicCheck {
             SourceCluster source,
             PartitionLeaders leaders,
             ClusterMetadata.Topic topic,
-            LocalTopic here,
+            LocalTopic destination,
             Set<Permit> permits,
             Consumer<TopicResult> done) {
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
         this.topic = topic;
-        this.here = here;
+        this.destination = destination;
         this.permits = permits;
         this.done = done;
     }
 
     void begin() {
-        if (topic.partitions().size() < here.partitions()) {
+        if (topic.partitions().size() < destination.partitions()) {
             done.accept(new TopicResult(
                     topic.name(),
                     Errors.INVALID_REQUEST.code(),
-                    "the topic has " + here.partitions() + " partitions on the destination and "
+                    "the topic has " + destination.partitions() + " partitions on the destination and "
                             + topic.partitions().size() + " on the source"));
             return;
         }
-        source.mirrors().positions(List.of(here.topicId()), answer -> {
-            Optional<Failure> loop = source.mirrors().loop(here.name());
-            if (!answer.ok()) {
-                done.accept(new TopicResult(topic.name(), Errors.NETWORK_EXCEPTION.code(), answer.failure()));
+        source.mirrors().positions(List.of(destination.topicId()), response -> {
+            Optional<Failure> loop = source.mirrors().loop(destination.name());
+            if (!response.ok()) {
+                done.accept(new TopicResult(topic.name(), Errors.NETWORK_EXCEPTION.code(), response.failure()));
             } else if (loop.isPresent()) {
                 done.accept(new TopicResult(
                         topic.name(), Errors.INVALID_REQUEST.code(), loop.get().text()));
             } else if (permits.contains(Permit.RECOPY)) {
-                adopt(List.of()); // all goes, into files, and comes again
+                adopt(List.of()); // a recopy permits truncating everything
             } else {
-                List<KnownCommon.Memory> memory = IntStream.range(0, here.partitions())
-                        .mapToObj(partition -> answer.memory(here.topicId(), partition))
+                List<KnownCommon.Memory> memory = IntStream.range(0, destination.partitions())
+                        .mapToObj(partition -> response.memory(destination.topicId(), partition))
                         .toList();
-                leaders.previewTruncation(here, permits, memory, this::decide);
+                leaders.previewTruncation(destination, permits, memory, this::decide);
             }
         });
     }
 
-    /** How much it is in all and what permits it, then the first few partitions. */
-    private static String told(List<Range> all, String what) {
+    /** Describes the total, then the first few partitions. */
+    private static String describe(List<Range> all, String what) {
         long offsets = all.stream().mapToLong(each -> each.end() - each.from()).sum();
         List<String> each = all.stream()
                 .sorted(Comparator.comparingInt(Range::partition))
@@ -92,13 +92,13 @@ final class ExistingTopicCheck {
     private void decide(TruncationPreview preview) {
         List<String> problems = new ArrayList<>(preview.problems());
         if (!preview.diverged().isEmpty()) {
-            problems.add(told(
+            problems.add(describe(
                     preview.diverged(),
                     "are not known to exist on the source (including control records written "
                             + "by a stop); use --truncate-local to truncate them"));
         }
         if (!preview.unrelated().isEmpty()) {
-            problems.add(told(
+            problems.add(describe(
                     preview.unrelated(),
                     "have no alignment position: neither cluster has a record of mirroring the topic from the "
                             + "other; use --from-scratch to truncate all of them and mirror the topic again"));
@@ -118,7 +118,7 @@ final class ExistingTopicCheck {
         if (permits.contains(Permit.DRY_RUN)) {
             String loss = permits.contains(Permit.RECOPY)
                     ? "all its records would be truncated and copied again"
-                    : permitted.isEmpty() ? "no record would be truncated" : told(permitted, "would be truncated");
+                    : permitted.isEmpty() ? "no record would be truncated" : describe(permitted, "would be truncated");
             done.accept(new TopicResult(topic.name(), (short) 0, "the existing topic would become read-only; " + loss));
             return;
         }

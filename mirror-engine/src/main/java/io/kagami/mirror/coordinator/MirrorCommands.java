@@ -19,7 +19,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Pause, resume and stop: which topics are meant, whether that is legal, what a stop waits for is in {@link StopCommands}. Loop only. */
+/**
+ * Validates the topics of start, pause, resume and recover commands and stores their desired state. Stops go to {@link StopCommands}. Used on the
+ * mirror's loop only.
+ */
 public final class MirrorCommands {
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -50,32 +53,37 @@ public final class MirrorCommands {
             List<String> topics,
             List<String> exclude,
             Set<Permit> permits,
-            CompletableFuture<List<TopicResult>> answer) {
+            CompletableFuture<List<TopicResult>> response) {
         starter.start(
-                topics, exclude, permits, results -> outcomes.started(results, answer), answer::completeExceptionally);
+                topics,
+                exclude,
+                permits,
+                results -> outcomes.started(results, response),
+                response::completeExceptionally);
     }
 
-    public void pause(List<String> topics, List<String> exclude, CompletableFuture<List<TopicResult>> answer) {
-        change(topics, exclude, Desired.PAUSED, answer);
+    public void pause(List<String> topics, List<String> exclude, CompletableFuture<List<TopicResult>> response) {
+        change(topics, exclude, Desired.PAUSED, response);
     }
 
-    public void resume(List<String> topics, List<String> exclude, CompletableFuture<List<TopicResult>> answer) {
-        change(topics, exclude, Desired.MIRRORING, answer);
+    public void resume(List<String> topics, List<String> exclude, CompletableFuture<List<TopicResult>> response) {
+        change(topics, exclude, Desired.MIRRORING, response);
     }
 
-    /** Failed partitions go through alignment again; a topic with none is left as it is, which is a success. */
+    /** Realigns FAILED partitions. A topic without any is unchanged, which counts as success. */
     public void recover(
             List<String> words,
             List<String> exclude,
             Set<Permit> permits,
-            CompletableFuture<List<TopicResult>> answer) {
+            CompletableFuture<List<TopicResult>> response) {
 
-        if (source.isForeign()) {
-            // the check that failed is the one of the cluster's id
-            source.lookAgain(() -> recoverNow(words, exclude, permits, answer), answer::completeExceptionally);
+        if (source.isWrongCluster()) {
+            // The cluster id check failed, so it is repeated first.
+            source.recheckClusterId(
+                    () -> recoverNow(words, exclude, permits, response), response::completeExceptionally);
             discovery.run();
         } else {
-            recoverNow(words, exclude, permits, answer);
+            recoverNow(words, exclude, permits, response);
         }
     }
 
@@ -83,7 +91,7 @@ public final class MirrorCommands {
             List<String> words,
             List<String> exclude,
             Set<Permit> permits,
-            CompletableFuture<List<TopicResult>> answer) {
+            CompletableFuture<List<TopicResult>> response) {
         TopicSelection selected = TopicSelection.of(mirror, words, exclude);
         List<TopicResult> results = new ArrayList<>(selected.refused());
         List<String> toChange = new ArrayList<>();
@@ -114,21 +122,21 @@ public final class MirrorCommands {
                 .filter(name -> desired.get(name) == Desired.MIRRORING)
                 .toList();
 
-        // the permits belong to the record that the partitions look at when they align
+        // Partitions read the permits from this metadata record when they align.
         Set<Permit> stored = EnumSet.of(Permit.RECOVER);
         stored.addAll(permits);
         outcomes.stateEpochs(
                 toMirror,
-                before -> propose(toMirror, Desired.MIRRORING, stored, answer, () -> {
+                before -> propose(toMirror, Desired.MIRRORING, stored, response, () -> {
                     if (permits.contains(Permit.ACCEPT_CONFIG)) {
                         syncs.acceptConfigs(toChange);
                     }
-                    outcomes.await(toMirror, before, results, answer);
+                    outcomes.await(toMirror, before, results, response);
                 }));
     }
 
     private void change(
-            List<String> words, List<String> exclude, Desired to, CompletableFuture<List<TopicResult>> answer) {
+            List<String> words, List<String> exclude, Desired to, CompletableFuture<List<TopicResult>> response) {
         TopicSelection selected = TopicSelection.of(mirror, words, exclude);
         List<TopicResult> results = new ArrayList<>(selected.refused());
         List<String> toChange = new ArrayList<>();
@@ -156,27 +164,27 @@ public final class MirrorCommands {
             }
         }
         List<String> resumed = to == Desired.MIRRORING ? toChange : List.of();
-        propose(toChange, to, Set.of(), answer, () -> outcomes.await(resumed, Map.of(), results, answer));
+        propose(toChange, to, Set.of(), response, () -> outcomes.await(resumed, Map.of(), results, response));
     }
 
     public void stop(
             List<String> words,
             List<String> exclude,
             Set<Permit> permits,
-            CompletableFuture<List<TopicResult>> answer) {
-        stop(new StopRequest(words, exclude, permits, Drain.WAIT_MS), new ArrayList<>(), answer);
+            CompletableFuture<List<TopicResult>> response) {
+        stop(new StopRequest(words, exclude, permits, Drain.WAIT_MS), new ArrayList<>(), response);
     }
 
     /** @param warnings receives sentences for the operator before the answer completes */
-    public void stop(StopRequest request, List<String> warnings, CompletableFuture<List<TopicResult>> answer) {
-        stops.stop(request, warnings, answer);
+    public void stop(StopRequest request, List<String> warnings, CompletableFuture<List<TopicResult>> response) {
+        stops.stop(request, warnings, response);
     }
 
     private void propose(
             List<String> topics,
             Desired to,
             Set<Permit> permits,
-            CompletableFuture<List<TopicResult>> answer,
+            CompletableFuture<List<TopicResult>> response,
             Runnable then) {
         if (topics.isEmpty()) {
             then.run();
@@ -185,6 +193,6 @@ public final class MirrorCommands {
         mirror.onLoop(
                 mirror.cluster().setDesired(mirror.name(), topics, to, permits),
                 done -> then.run(),
-                answer::completeExceptionally);
+                response::completeExceptionally);
     }
 }

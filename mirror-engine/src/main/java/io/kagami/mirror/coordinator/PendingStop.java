@@ -85,8 +85,8 @@ final class PendingStop {
                 continue;
             }
             String refusal = drains()
-                    ? neverDrained(topic, statuses)
-                    : request.permits().contains(Permit.FORCE) ? null : unsure(topic, statuses);
+                    ? drainRefusal(topic, statuses)
+                    : request.permits().contains(Permit.FORCE) ? null : forceReason(topic, statuses);
             if (refusal == null) {
                 active.add(topic.name());
                 topics.add(topic);
@@ -112,11 +112,11 @@ final class PendingStop {
         alreadyStopped.add(topic.name());
     }
 
-    /** Null, or what is missing to a stop that need not be forced. A drain itself waits until everything is here. */
-    private String unsure(LocalTopic topic, StatusSnapshot statuses) {
-        boolean anew =
+    /** Why the stop needs {@code --force}, or null. */
+    private String forceReason(LocalTopic topic, StatusSnapshot statuses) {
+        boolean recopying =
                 topic.permits().contains(Permit.RECOPY) || topic.permits().contains(Permit.FROM_SCRATCH);
-        if (anew
+        if (recopying
                 && statuses.of(topic.name()).stream()
                         .anyMatch(part -> part.fetch().caughtUpAtMs() < 0)) {
             return "the topic is being recopied and is not known to have caught up; kagami ledger --mirror "
@@ -137,8 +137,8 @@ final class PendingStop {
                         + "; use --force to fail over anyway";
     }
 
-    /** Null, or why no wait would drain the topic. */
-    private static String neverDrained(LocalTopic topic, StatusSnapshot statuses) {
+    /** Why a drain could never finish, or null. */
+    private static String drainRefusal(LocalTopic topic, StatusSnapshot statuses) {
         if (topic.desired() == Desired.PAUSED) {
             return "the topic cannot be drained because it is paused. Resume it first, or stop it without --drain";
         }

@@ -33,8 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the receipt of each stop once all partitions of the topic are writable; the first that was ever written of a stop counts. All but the source's figures is read from
- * what is durable, so that a receipt can be written after a crash as well. Loop only.
+ * Writes a stop's receipt when all partitions of the topic are writable; the first receipt of a stop is final. Everything but the source's figures comes
+ * from durable state, so a receipt can also be written after a crash. Used on the mirror's loop only.
  */
 final class Receipts {
     private static final Logger LOG = LoggerFactory.getLogger(Receipts.class);
@@ -73,7 +73,7 @@ final class Receipts {
         this.written = written;
     }
 
-    /** Of the topic's last stop; null while there is none. */
+    /** The receipt of the topic's last stop, or null. */
     Receipt of(LocalTopic topic) {
         Receipt receipt = latest.get(topic.name());
         boolean same = receipt != null

@@ -6,7 +6,7 @@ import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import io.kagami.mirror.core.StopFigures;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.source.OffsetLookup.Question;
+import io.kagami.mirror.source.OffsetLookup.Request;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.StopReport;
@@ -19,9 +19,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * Asks the source for its end, for the receipt of a stop that did not know it: the partition was paused or throttled, or the broker was killed on the way. What is
- * told then is at least what is missing. It counts only where the source's log goes on where ours was stopped. A source that does not answer holds up
- * no receipt for long. Loop only.
+ * Requests source end offsets for a receipt, if the partition was paused or throttled, or the broker crashed during the stop. The result can include
+ * records written since the stop, and is used only if the source's log continues the destination's. The wait is bounded. Used on the mirror's loop only.
  */
 final class SourceEndLookup {
     private static final long WAIT_MS = 2_000;
@@ -41,7 +40,7 @@ final class SourceEndLookup {
                                 || !part.before().current())
                         && part.before().failure() == null)
                 .toList();
-        if (unknown.isEmpty() || source.isForeign() || !source.isReachable()) {
+        if (unknown.isEmpty() || source.isWrongCluster() || !source.isReachable()) {
             then.accept(Map.of());
             return;
         }
@@ -56,7 +55,7 @@ final class SourceEndLookup {
         mirror.executor().after(WAIT_MS, once);
         source.metadata(
                 List.of(topic.name()),
-                answer -> unknown.forEach(part -> findOne(topic, part, figures -> {
+                response -> unknown.forEach(part -> findOne(topic, part, figures -> {
                     figures.ifPresent(known -> found.put(part.id(), known));
                     if (open.decrementAndGet() == 0) {
                         once.run();
@@ -74,46 +73,51 @@ final class SourceEndLookup {
             then.accept(Optional.empty());
             return;
         }
-        LastPosition ours = at.get();
-        if (ours.endOffset() == 0) {
-            last(part, ours, leaderEpoch, then);
+        LastPosition destination = at.get();
+        if (destination.endOffset() == 0) {
+            last(part, destination, leaderEpoch, then);
             return;
         }
-        ask(part, ours.epoch(), common -> {
-            if (ours.epoch() < 0 || common.epoch() != ours.epoch() || common.endOffset() < ours.endOffset()) {
+        request(part, destination.epoch(), common -> {
+            if (destination.epoch() < 0
+                    || common.epoch() != destination.epoch()
+                    || common.endOffset() < destination.endOffset()) {
                 then.accept(Optional.empty());
             } else {
-                last(part, ours, leaderEpoch, then);
+                last(part, destination, leaderEpoch, then);
             }
         });
     }
 
-    private void last(StopReport part, LastPosition ours, int leaderEpoch, Consumer<Optional<StopFigures>> then) {
-        ask(
+    private void last(
+            StopReport part, LastPosition destination, int leaderEpoch, Consumer<Optional<StopFigures>> then) {
+        request(
                 part,
                 leaderEpoch,
                 last -> then.accept(
-                        last.endOffset() < ours.endOffset()
+                        last.endOffset() < destination.endOffset()
                                 ? Optional.empty()
-                                : Optional.of(figures(part, ours, last.endOffset()))));
+                                : Optional.of(figures(part, destination, last.endOffset()))));
     }
 
-    private void ask(StopReport part, int epoch, Consumer<EpochAnswer> then) {
+    private void request(StopReport part, int epoch, Consumer<EpochAnswer> then) {
         source.offsets()
-                .ask(new Question(
+                .request(new Request(
                         part.id().topic(),
                         part.id().partition(),
                         epoch,
-                        answer ->
-                                then.accept(answer.epochEnd() != null ? answer.epochEnd() : new EpochAnswer(-1, -1))));
+                        response -> then.accept(
+                                response.epochEnd() != null ? response.epochEnd() : new EpochAnswer(-1, -1))));
     }
 
-    private StopFigures figures(StopReport part, LastPosition ours, long sourceEnd) {
+    private StopFigures figures(StopReport part, LastPosition destination, long sourceEnd) {
         long nowMs = mirror.executor().nowMs();
         return new StopFigures(
                 sourceEnd,
                 nowMs,
-                sourceEnd == ours.endOffset() ? nowMs : part.before().figures().hadAllAtMs(),
+                sourceEnd == destination.endOffset()
+                        ? nowMs
+                        : part.before().figures().hadAllAtMs(),
                 part.before().figures().bytesPerOffset(),
                 false);
     }

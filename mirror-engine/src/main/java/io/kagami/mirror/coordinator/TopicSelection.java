@@ -24,14 +24,14 @@ record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused) {
     }
 
     static TopicSelection of(MirrorContext mirror, List<String> words, List<String> exclude) {
-        Map<String, LocalTopic> ours = new TreeMap<>();
-        mirror.cluster().topicsOf(mirror.name()).forEach(topic -> ours.put(topic.name(), topic));
+        Map<String, LocalTopic> destination = new TreeMap<>();
+        mirror.cluster().topicsOf(mirror.name()).forEach(topic -> destination.put(topic.name(), topic));
         Map<String, LocalTopic> selected = new TreeMap<>();
         List<TopicResult> refused = new ArrayList<>();
         for (String word : words) {
             boolean name = !word.equals(TopicSelector.ALL) && TopicSelector.plainName(word);
-            if (name && ours.containsKey(word)) {
-                selected.put(word, ours.get(word));
+            if (name && destination.containsKey(word)) {
+                selected.put(word, destination.get(word));
             } else if (name) {
                 boolean exists = mirror.cluster().topic(word).isPresent();
                 refused.add(new TopicResult(
@@ -44,7 +44,7 @@ record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused) {
                                 : "the topic does not exist on the destination"));
             } else {
                 TopicSelector pattern = selector(List.of(word), exclude);
-                List<LocalTopic> matching = ours.values().stream()
+                List<LocalTopic> matching = destination.values().stream()
                         .filter(topic -> pattern.matches(topic.name()))
                         .toList();
                 matching.forEach(topic -> selected.put(topic.name(), topic));

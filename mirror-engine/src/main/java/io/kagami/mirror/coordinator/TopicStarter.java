@@ -32,11 +32,11 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Resolves what a start means and makes the topics: created like the source's, or an existing one taken over again. Loop only. */
+/** Resolves the names and patterns of a start, and creates each topic or checks the existing one. Used on the mirror's loop only. */
 final class TopicStarter {
-    /** As many as share the costs of a change of metadata and of new directories well. */
+    /** Enough topics to amortize metadata writes and directory fsyncs. */
     private static final int TOPICS_AT_ONCE = 128;
-    /** Of many topics, the first few begin to be copied while the others are made. */
+    /** The first batch is small, so that mirroring begins while other topics are created. */
     private static final int TOPICS_FIRST = 16;
 
     private final MirrorContext mirror;
@@ -51,7 +51,7 @@ final class TopicStarter {
         this.overrides = new TopicOverrides(mirror, configs);
     }
 
-    /** Sentences on topic overrides that were not taken over, newest last, bounded. */
+    /** Names the topic configs that could not be applied, newest last. The list is bounded. */
     List<String> notes() {
         return overrides.notes();
     }
@@ -65,16 +65,16 @@ final class TopicStarter {
             Consumer<Throwable> failed) {
         source.topicsFor(
                 words,
-                answer -> {
+                metadata -> {
                     List<TopicResult> refused = new ArrayList<>();
                     List<String> names;
                     try {
-                        names = resolve(words, exclude, answer, refused);
+                        names = resolve(words, exclude, metadata, refused);
                     } catch (Refused e) {
                         failed.accept(e);
                         return;
                     }
-                    startAll(names, answer, permits, results -> {
+                    startAll(names, metadata, permits, results -> {
                         List<TopicResult> all = new ArrayList<>(results);
                         all.addAll(refused);
                         done.accept(all);
@@ -84,19 +84,19 @@ final class TopicStarter {
     }
 
     private List<String> resolve(
-            List<String> words, List<String> exclude, ClusterMetadata answer, List<TopicResult> refused) {
+            List<String> words, List<String> exclude, ClusterMetadata metadata, List<TopicResult> refused) {
         Map<String, Boolean> names = new LinkedHashMap<>();
         TopicSelector taken = TopicSelection.selector(List.of(), exclude);
         for (String word : words) {
             boolean name = !word.equals(TopicSelector.ALL)
-                    && (answer.topics().containsKey(word) || TopicSelector.plainName(word));
+                    && (metadata.topics().containsKey(word) || TopicSelector.plainName(word));
             if (name) {
-                startByName(word, taken, answer, names, refused);
+                startByName(word, taken, metadata, names, refused);
                 continue;
             }
             TopicSelector pattern = TopicSelection.selector(List.of(word), exclude);
             boolean any = false;
-            for (ClusterMetadata.Topic topic : answer.topics().values()) {
+            for (ClusterMetadata.Topic topic : metadata.topics().values()) {
                 if (topic.errorCode() == 0
                         && !topic.internal()
                         && pattern.matches(topic.name())
@@ -119,11 +119,11 @@ final class TopicStarter {
     private void startByName(
             String name,
             TopicSelector taken,
-            ClusterMetadata answer,
+            ClusterMetadata metadata,
             Map<String, Boolean> names,
             List<TopicResult> refused) {
         String rule = mirror.config().exclude().excludedBy(name);
-        ClusterMetadata.Topic topic = answer.topics().get(name);
+        ClusterMetadata.Topic topic = metadata.topics().get(name);
         if (rule != null) {
             refused.add(new TopicResult(
                     name, Errors.INVALID_REQUEST.code(), "the topic matches \"" + rule + "\" in topics.exclude"));
@@ -141,7 +141,7 @@ final class TopicStarter {
         }
     }
 
-    /** Patterns pass over what is excluded and what was stopped by hand, in whatever mirror: it is somebody's topic now. */
+    /** Patterns skip excluded topics, and stopped topics of any mirror, which clients may be writing to. */
     private boolean byPattern(String topic) {
         if (mirror.config().exclude().excludedBy(topic) != null) {
             return false;
@@ -151,21 +151,21 @@ final class TopicStarter {
     }
 
     /** Starts the topics, a few at a time; {@code done} gets one result each. */
-    void startAll(List<String> names, ClusterMetadata answer, Set<Permit> permits, Consumer<List<TopicResult>> done) {
+    void startAll(List<String> names, ClusterMetadata metadata, Set<Permit> permits, Consumer<List<TopicResult>> done) {
         if (names.isEmpty()) {
             done.accept(List.of());
             return;
         }
-        source.mirrors().paths(told -> {
+        source.mirrors().paths(reported -> {
             List<TopicResult> refused = new ArrayList<>();
             List<String> clear = new ArrayList<>();
             for (String name : names) {
                 Optional<Failure> loop = source.mirrors().loop(name);
-                if (!told.ok()) {
+                if (!reported.ok()) {
                     refused.add(new TopicResult(
                             name,
                             Errors.NETWORK_EXCEPTION.code(),
-                            "the check for a mirroring loop could not be completed: " + told.failure()));
+                            "the check for a mirroring loop could not be completed: " + reported.failure()));
                 } else if (loop.isPresent()) {
                     refused.add(new TopicResult(
                             name, Errors.INVALID_REQUEST.code(), loop.get().text()));
@@ -173,7 +173,7 @@ final class TopicStarter {
                     clear.add(name);
                 }
             }
-            startClear(clear, answer, permits, results -> {
+            startClear(clear, metadata, permits, results -> {
                 refused.addAll(results);
                 done.accept(refused);
             });
@@ -181,18 +181,18 @@ final class TopicStarter {
     }
 
     private void startClear(
-            List<String> names, ClusterMetadata answer, Set<Permit> permits, Consumer<List<TopicResult>> done) {
+            List<String> names, ClusterMetadata metadata, Set<Permit> permits, Consumer<List<TopicResult>> done) {
         if (names.isEmpty()) {
             done.accept(List.of());
             return;
         }
-        overrides.read(names, byTopic -> new Batch(names, answer, byTopic, permits, done).more());
+        overrides.read(names, byTopic -> new Batch(names, metadata, byTopic, permits, done).more());
     }
 
-    /** Several topics on their way, at most {@link #TOPICS_AT_ONCE}. */
+    /** Starts at most {@link #TOPICS_AT_ONCE} topics concurrently. */
     private final class Batch {
         private final Deque<String> left;
-        private final ClusterMetadata answer;
+        private final ClusterMetadata metadata;
         private final Map<String, TopicOverrides.Initial> configs;
         private final Consumer<List<TopicResult>> done;
         private final List<TopicResult> results = new ArrayList<>();
@@ -202,13 +202,13 @@ final class TopicStarter {
 
         Batch(
                 List<String> names,
-                ClusterMetadata answer,
+                ClusterMetadata metadata,
                 Map<String, TopicOverrides.Initial> configs,
                 Set<Permit> permits,
                 Consumer<List<TopicResult>> done) {
             this.left = new ArrayDeque<>(names);
             this.all = names.size();
-            this.answer = answer;
+            this.metadata = metadata;
             this.configs = configs;
             this.permits = permits;
             this.done = done;
@@ -221,7 +221,7 @@ final class TopicStarter {
                 String name = left.poll();
                 mirror.executor()
                         .post(() -> startOne(
-                                answer.topics().get(name), configs.get(name).overrides(), permits, this::finished));
+                                metadata.topics().get(name), configs.get(name).overrides(), permits, this::finished));
             }
         }
 
@@ -254,14 +254,14 @@ final class TopicStarter {
             create(topic, configs, permits.contains(Permit.DRY_RUN), done);
             return;
         }
-        LocalTopic here = local.get();
-        if (here.mirror() != null && here.desired() != Desired.STOPPED) {
-            if (!here.mirror().equals(mirror.name())) {
+        LocalTopic destination = local.get();
+        if (destination.mirror() != null && destination.desired() != Desired.STOPPED) {
+            if (!destination.mirror().equals(mirror.name())) {
                 done.accept(new TopicResult(
                         topic.name(),
                         MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR.code(),
-                        "the topic belongs to mirror " + here.mirror()));
-            } else if (here.desired() == Desired.PAUSED) {
+                        "the topic belongs to mirror " + destination.mirror()));
+            } else if (destination.desired() == Desired.PAUSED) {
                 done.accept(TopicResults.invalidState(topic.name(), "the topic is paused; use --resume"));
             } else if (permits.contains(Permit.RECOPY)) {
                 done.accept(TopicResults.invalidState(
@@ -276,21 +276,22 @@ final class TopicStarter {
             }
             return;
         }
-        Uuid known = here.sourceTopicId() == null || here.sourceTopicId().equals(Uuid.ZERO_UUID)
-                ? here.topicId()
-                : here.sourceTopicId();
-        boolean wasMirrored = here.mirror() != null;
+        Uuid known = destination.sourceTopicId() == null
+                        || destination.sourceTopicId().equals(Uuid.ZERO_UUID)
+                ? destination.topicId()
+                : destination.sourceTopicId();
+        boolean wasMirrored = destination.mirror() != null;
         if (!topic.topicId().equals(known) && !(topic.topicId().equals(Uuid.ZERO_UUID) && wasMirrored)) {
             done.accept(new TopicResult(
                     topic.name(),
                     Errors.INCONSISTENT_TOPIC_ID.code(),
-                    "a destination topic with this name exists with ID " + here.topicId()
+                    "a destination topic with this name exists with ID " + destination.topicId()
                             + ", but the source topic has ID " + topic.topicId()
                             + ". To mirror the source topic from the beginning, delete the "
                             + "destination topic first (kafka-topics --delete)"));
             return;
         }
-        new ExistingTopicCheck(mirror, source, leaders, topic, here, permits, done).begin();
+        new ExistingTopicCheck(mirror, source, leaders, topic, destination, permits, done).begin();
     }
 
     private void create(
@@ -321,12 +322,13 @@ final class TopicStarter {
                                 : TopicResults.failed(topic.name(), failure)));
     }
 
-    /** Discovery and a start command may create the same topic at the same time; whoever is second has what it wanted. */
+    /** Discovery and a start command may race to create a topic; both then succeed. */
     private boolean startedMeanwhile(ClusterMetadata.Topic topic) {
         return mirror.cluster()
                 .topic(topic.name())
-                .filter(here -> mirror.name().equals(here.mirror()) && here.desired() == Desired.MIRRORING)
-                .filter(here -> here.sourceTopicId().equals(topic.topicId()))
+                .filter(destination ->
+                        mirror.name().equals(destination.mirror()) && destination.desired() == Desired.MIRRORING)
+                .filter(destination -> destination.sourceTopicId().equals(topic.topicId()))
                 .isPresent();
     }
 }

@@ -11,10 +11,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Topics that are not mirrored, or not wholly, although it looks as if they should be: each is said once in the log, and in every description for as
- * long as it lasts. Loop only.
- */
+/** Topics that are selected but not fully mirrored. Each is logged once, and shown by describe until it is resolved. Used on the mirror's loop only. */
 final class UnmirroredTopics {
     private static final Logger LOG = LoggerFactory.getLogger(UnmirroredTopics.class);
     private static final int NAMED_MAX = 10;
@@ -27,7 +24,7 @@ final class UnmirroredTopics {
         this.mirror = mirror;
     }
 
-    /** All whose names are taken here by topics outside of this mirror. */
+    /** Sets the topics whose names belong to destination topics outside this mirror. */
     void occupied(SortedSet<String> now) {
         for (String topic : now) {
             if (!occupied.contains(topic)) {
@@ -38,7 +35,7 @@ final class UnmirroredTopics {
         occupied.addAll(now);
     }
 
-    /** It could not be created, or could not grow; that is tried again at the next refresh. */
+    /** The topic could not be created or grown. The next refresh retries. */
     void failed(String topic, String why) {
         if (!why.equals(failed.put(topic, why))) {
             warn(topic, why);
@@ -49,7 +46,7 @@ final class UnmirroredTopics {
         failed.remove(topic);
     }
 
-    /** Nothing is to be done for any other. */
+    /** Forgets the failures of all other topics. */
     void due(Collection<String> topics) {
         failed.keySet().retainAll(topics);
     }
@@ -62,7 +59,7 @@ final class UnmirroredTopics {
                 .log("A source topic is not mirrored, or only partially");
     }
 
-    /** Sentences, bounded. */
+    /** For describe. The list is bounded. */
     List<String> notes() {
         List<String> notes = new ArrayList<>();
         if (!occupied.isEmpty()) {

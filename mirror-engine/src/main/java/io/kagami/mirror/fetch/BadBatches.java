@@ -16,15 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Batches that are not fit to be appended. Most damage comes on the way, so such a batch is asked for again; when it stays as it is, the partition
- * fails or, with {@code bad.batch.policy=quarantine}, goes on after it: its bytes are kept in a file, then the ledger says so, then the next one
- * is fetched. After a crash in between the same happens again and leaves no second entry. Loop only.
+ * Handles corrupt batches. A batch is first fetched again, because most corruption happens in transit. If it persists, the partition fails, or with
+ * {@code bad.batch.policy=quarantine} the batch is saved to a file, recorded in the ledger and skipped. These steps can be repeated after a crash. Used
+ * on the mirror's loop only.
  */
 final class BadBatches {
-    /** So often a batch must come damaged before it is taken for damaged at the source. */
+    /** After this many attempts, the batch counts as corrupt on the source. */
     static final int TRIES = 3;
-    /** So often it is looked at to find out where it ends. */
-    private static final int LOOKS = 12;
+    /** The limit on attempts to find where the batch ends. */
+    private static final int ATTEMPTS_MAX = 12;
 
     private static final Logger LOG = LoggerFactory.getLogger(BadBatches.class);
 
@@ -59,24 +59,24 @@ final class BadBatches {
         this.fetchers = fetchers;
     }
 
-    /** @param failure what becomes of the partition if the batch stays as it is; only one that leaves the log alone can be put aside instead */
-    void met(SourceFetcher from, PartitionFetch part, Slot asked, ByteBuffer batches, Failure failure) {
+    /** @param failure applies if the corruption persists; one that requires realignment rules out quarantine */
+    void onCorruptBatch(SourceFetcher from, PartitionFetch part, Slot requested, ByteBuffer batches, Failure failure) {
         mirror.meters().fetchError("BAD_BATCH");
         State state = part.badBatches();
-        state.attempts = state.offset == asked.offset() ? state.attempts + 1 : 1;
-        state.offset = asked.offset();
+        state.attempts = state.offset == requested.offset() ? state.attempts + 1 : 1;
+        state.offset = requested.offset();
         boolean aside = mirror.config().quarantine() && !failure.realign();
         if (state.attempts < TRIES) {
-            again(from, part, asked, batches);
+            again(from, part, requested, batches);
         } else if (!aside) {
             String way = "; set bad.batch.policy=quarantine to save the batch to a file and skip it";
             fail(part, failure.realign() ? failure : failure.and(way));
         } else {
-            Optional<BadBatch> bad = BadBatch.of(batches, asked.offset(), part.sourceEnd());
+            Optional<BadBatch> bad = BadBatch.of(batches, requested.offset(), part.sourceEnd());
             if (bad.isPresent()) {
-                putAside(part, asked, batches, bad.get(), failure.text());
-            } else if (state.attempts < LOOKS) {
-                again(from, part, asked, batches);
+                quarantine(part, requested, batches, bad.get(), failure.text());
+            } else if (state.attempts < ATTEMPTS_MAX) {
+                again(from, part, requested, batches);
             } else {
                 fail(
                         part,
@@ -86,21 +86,21 @@ final class BadBatches {
         }
     }
 
-    /** With more bytes each time, so that the next batch can be seen as well; some sources send whole ones only. */
-    private void again(SourceFetcher from, PartitionFetch part, Slot asked, ByteBuffer batches) {
+    /** Requests more bytes each time to see the next batch too. Some sources send only whole batches. */
+    private void again(SourceFetcher from, PartitionFetch part, Slot requested, ByteBuffer batches) {
         int most = mirror.config().fetch().responseBytes();
-        int bytes = Math.max(BadBatch.bytesToSee(batches), (int) Math.min(most, 2L * asked.bytesMax()));
-        from.move(part, new Slot(asked.offset(), asked.lastEpoch(), asked.leaderEpoch(), bytes));
+        int bytes = Math.max(BadBatch.bytesToSee(batches), (int) Math.min(most, 2L * requested.bytesMax()));
+        from.move(part, new Slot(requested.offset(), requested.lastEpoch(), requested.leaderEpoch(), bytes));
     }
 
     private void fail(PartitionFetch part, Failure failure) {
-        part.badBatches().offset = -1; // a retry asks as often again
+        part.badBatches().offset = -1; // a retry starts a new count
         part.owner().failed(failure);
     }
 
-    private void putAside(PartitionFetch part, Slot asked, ByteBuffer batches, BadBatch bad, String text) {
+    private void quarantine(PartitionFetch part, Slot requested, ByteBuffer batches, BadBatch bad, String text) {
         long action = part.owner().action();
-        long first = asked.offset();
+        long first = requested.offset();
         State state = part.badBatches();
         byte[] bytes = new byte[bad.bytes()];
         batches.get(batches.position(), bytes);
@@ -113,9 +113,9 @@ final class BadBatches {
                 entry -> {
                     part.assignment().resume();
                     state.offset = -1;
-                    // several in a row: the log still ends before the first
+                    // After consecutive corrupt batches, the log still ends before the first.
                     long end = state.skip != null && state.skip.to() == first ? state.skip.from() : first;
-                    state.skip = new Skip(end, bad.nextOffset(), asked.leaderEpoch());
+                    state.skip = new Skip(end, bad.nextOffset(), requested.leaderEpoch());
                     LOG.atWarn()
                             .addKeyValue("mirror", mirror.name())
                             .addKeyValue("topic", part.id().topic())

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices when a compacted topic is fetched again after longer than its source keeps tombstones, and says so in the ledger before anything is
- * appended. When each partition last had everything is stored now and then, so that a restart does not hide it. Loop only.
+ * Detects that a compacted topic was not fetched for longer than the source keeps tombstones, and records that in the ledger before appending. The time
+ * at which each partition was last caught up is stored periodically, so that a restart hides no gap. Used on the mirror's loop only.
  */
 final class CompactionWatch {
     static final String SUSPECT = "the partition may contain deleted keys because it was not fetched for longer than "
@@ -25,9 +25,9 @@ final class CompactionWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(CompactionWatch.class);
     private static final String RETENTION = "delete.retention.ms";
-    /** Of the retention: how much older the stored time may be than the true one. */
+    /** The stored time may lag by the tombstone retention divided by this. */
     private static final int STALE_PART = 20;
-    /** Answers that come in shorter intervals are no pause. */
+    /** Responses less than this apart count as continuous fetching. */
     private static final long PAUSE_MS = 500;
 
     private final MirrorContext mirror;
@@ -78,7 +78,7 @@ final class CompactionWatch {
         return SyncedOffsets.Key.ofCompleteness(part.id().topicId(), part.id().partition());
     }
 
-    /** The partition is taken up: what was stored of it counts. */
+    /** Loads the partition's stored time. */
     void begin(PartitionFetch part) {
         mirror.synced()
                 .last(mirror.name(), key(part))
@@ -86,21 +86,21 @@ final class CompactionWatch {
     }
 
     /**
-     * True when the batches at hand must wait: the ledger is written first, then they are asked for again.
+     * Returns true if the batches must be fetched again after a ledger entry is written.
      *
-     * @param answeredBeforeMs when the answer before this one came on the same connection, -1 when none did
+     * @param previousResponseAtMs time of the previous response on this connection, or -1
      */
-    boolean holdsBack(PartitionFetch part, Position at, long answeredBeforeMs) {
+    boolean holdsBack(PartitionFetch part, Position at, long previousResponseAtMs) {
         long nowMs = mirror.executor().nowMs();
-        boolean goesOn = part.compaction().gapChecked && nowMs - answeredBeforeMs < PAUSE_MS;
-        if (goesOn || !mirror.compacted(part.id().topic())) {
+        boolean continuous = part.compaction().gapChecked && nowMs - previousResponseAtMs < PAUSE_MS;
+        if (continuous || !mirror.compacted(part.id().topic())) {
             return false;
         }
         part.compaction().gapChecked = true;
         boolean written = part.compaction().gapWritten;
-        part.compaction().gapWritten = false; // it speaks of this answer alone, also when the log was emptied meanwhile
+        part.compaction().gapWritten = false; // applies to one response only
         if (at.startOffset() == at.endOffset()) {
-            part.compaction().complete = new Completeness(nowMs, false); // nothing is here that could be deleted there
+            part.compaction().complete = new Completeness(nowMs, false); // an empty log has no stale keys
             part.compaction().firstCopy = true;
             store(Map.of(part, part.compaction().complete));
             return false;
@@ -111,8 +111,7 @@ final class CompactionWatch {
             return false;
         }
         if (written || !since.gap(nowMs, retentionMs(part))) {
-            return false; // the gap that was written is the same still: to ask again may take longer than tombstones
-            // live
+            return false; // refetching may outlast the retention, but is no new gap
         }
         declare(part, at, since, nowMs);
         return true;
@@ -165,14 +164,14 @@ final class CompactionWatch {
                     if (part.owner().action() == action) {
                         part.owner()
                                 .note("a compaction gap could not be written to the ledger: " + Texts.reason(failure));
-                        fetchers.leaderError(part, false); // again after a while
+                        fetchers.leaderError(part, false); // retries with backoff
                     } else {
                         fetchers.attach(part);
                     }
                 });
     }
 
-    /** Stores what has changed enough to matter; asked at every refresh. */
+    /** Stores the times that have advanced significantly. Called at each metadata refresh. */
     void store(Collection<PartitionFetch> parts) {
         Map<PartitionFetch, Completeness> changed = new HashMap<>();
         for (PartitionFetch part : parts) {
@@ -193,7 +192,7 @@ final class CompactionWatch {
         }
         changed.forEach((part, now) -> part.compaction().storedMs = now.atMs());
         mirror.onLoop(put(changed), done -> {}, failure -> {
-            // the next refresh tries again; until then a restart may take the partition for older than it is
+            // The next refresh retries. Until then, a restart may overestimate a gap.
             changed.keySet().forEach(part -> part.compaction().storedMs = 0);
         });
     }

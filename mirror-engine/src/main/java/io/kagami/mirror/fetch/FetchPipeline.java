@@ -118,10 +118,10 @@ public final class FetchPipeline {
     public void onMetadataRefreshed() {
         List<PartitionFetch> all = List.copyOf(partitions);
         compaction.store(all);
-        responses.prove(all);
+        responses.checkTail(all);
         all.forEach(this::checkEpoch);
         all.stream().filter(FetchPipeline::isMirroring).forEach(this::checkLogStart);
-        pool.rehome();
+        pool.reassign();
     }
 
     private void checkEpoch(PartitionFetch part) {
@@ -131,7 +131,7 @@ public final class FetchPipeline {
             return;
         }
         boolean served = part.assignment().leaderErrors() == 0 && part.isConnected();
-        Optional<String> regression = served ? Optional.empty() : source.fallen(id.topic(), id.partition());
+        Optional<String> regression = served ? Optional.empty() : source.epochRegression(id.topic(), id.partition());
         if (regression.isPresent()) {
             part.owner().failed(Failure.permanent(regression.get()));
             return;
@@ -153,7 +153,7 @@ public final class FetchPipeline {
 
     private void checkLogStart(PartitionFetch part) {
         source.offsets()
-                .ask(new OffsetLookup.Question(part.id().topic(), part.id().partition(), -1, response -> {
+                .request(new OffsetLookup.Request(part.id().topic(), part.id().partition(), -1, response -> {
                     if (response.ok() && isMirroring(part)) {
                         part.onSourceStart(Math.max(part.sourceStart(), response.sourceStart()));
                         starts.follow(part);

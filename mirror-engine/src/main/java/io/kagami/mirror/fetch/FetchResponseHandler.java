@@ -31,7 +31,10 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** From an answer of the source to the local log: walk, judge, append, follow the log start. One bad partition is its own affair. Loop only. */
+/**
+ * Validates each partition of a fetch response, appends its batches and follows the log start offset. An error affects only its own partition. Used on
+ * the mirror's loop only.
+ */
 final class FetchResponseHandler implements SourceFetcher.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(FetchResponseHandler.class);
 
@@ -64,14 +67,14 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
 
     @Override
     public void onPartition(
-            SourceFetcher from, PartitionFetch part, Slot asked, PartitionData data, ResponseBuffer answer) {
+            SourceFetcher from, PartitionFetch part, Slot requested, PartitionData data, ResponseBuffer buffer) {
         source.faults().onResponse(AclOperation.READ, part.id().topic(), data.errorCode());
         if (data.errorCode() != 0) {
             onError(part, data);
             return;
         }
         part.assignment().onServed();
-        if (from.byName() && createdAnew(part, asked, data)) {
+        if (from.byName() && isRecreated(part, requested, data)) {
             return;
         }
         if (data.logStartOffset() >= 0) {
@@ -88,15 +91,15 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         }
         ByteBuffer batches = RecordSlices.of(data);
         if (batches.hasRemaining()) {
-            onBatches(from, part, asked, batches, answer);
+            onBatches(from, part, requested, batches, buffer);
         } else {
             starts.follow(part);
         }
     }
 
-    /** Asked by name, another topic that has it shows only in a log that goes back. */
-    private boolean createdAnew(PartitionFetch part, Slot asked, PartitionData data) {
-        SourceMark now = new SourceMark(asked.leaderEpoch(), data.logStartOffset(), data.highWatermark());
+    /** Without topic ids, a recreated topic shows only in offsets that move backwards. */
+    private boolean isRecreated(PartitionFetch part, Slot requested, PartitionData data) {
+        SourceMark now = new SourceMark(requested.leaderEpoch(), data.logStartOffset(), data.highWatermark());
         String why = part.checkMark(now);
         if (why != null) {
             recreation.note(part, -1, why);
@@ -106,7 +109,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
     }
 
     private void onBatches(
-            SourceFetcher from, PartitionFetch part, Slot asked, ByteBuffer batches, ResponseBuffer answer) {
+            SourceFetcher from, PartitionFetch part, Slot requested, ByteBuffer batches, ResponseBuffer buffer) {
         Optional<Position> local = mirror.local().position(part.id());
         if (offline(part)) {
             part.owner().failed(Failure.storage("the destination log is offline; see the server log"));
@@ -117,30 +120,30 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             return;
         }
         Position at = local.get();
-        if (compaction.holdsBack(part, at, from.answeredBeforeMs())) {
+        if (compaction.holdsBack(part, at, from.previousResponseAtMs())) {
             return;
         }
         boolean empty = at.startOffset() == at.endOffset() && !part.isWriting();
         Leader leader = source.leader(part.id().topic(), part.id().partition());
         Walk walk = BatchWalker.walk(batches, true);
-        if (!empty && part.sourceStart() >= asked.offset() && !starts.keeps(part)) {
-            // the source keeps nothing of what is here, so nothing can be compared, and its first batch may reach below
-            // its start: ours goes first
-            from.move(part, asked);
+        if (!empty && part.sourceStart() >= requested.offset() && !starts.keeps(part)) {
+            // The source has deleted all local records, and its first batch may overlap them.
+            // The local log start offset must move first.
+            from.move(part, requested);
             starts.follow(part);
             return;
         }
         long end = walk.nextOffset();
-        if (end - asked.offset() != walk.records() || walk.firstOffset() != asked.offset()) {
+        if (end - requested.offset() != walk.records() || walk.firstOffset() != requested.offset()) {
             HoleCheck.Verdict holes = part.holes()
                     .judge(
                             batches,
                             walk.validBytes(),
-                            asked.offset(),
+                            requested.offset(),
                             part.sourceEnd(),
                             mirror.compacted(part.id().topic()));
             if (holes instanceof HoleCheck.Verdict.Refuse refused) {
-                bad.met(from, part, asked, batches, Failure.retryable(refused.text()));
+                bad.onCorruptBatch(from, part, requested, batches, Failure.retryable(refused.text()));
                 return;
             }
             int taken = ((HoleCheck.Verdict.Take) holes).bytes();
@@ -152,16 +155,16 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         BatchRules.Verdict verdict = BatchRules.judge(
                 walk,
                 new BatchRules.Facts(
-                        asked.offset(),
-                        asked.lastEpoch(),
+                        requested.offset(),
+                        requested.lastEpoch(),
                         empty,
                         source.fencingEpoch(leader.epoch()),
                         at.leaderEpoch()));
         if (verdict instanceof BatchRules.Verdict.Nothing) {
-            // the limit cut the first batch; it comes whole when the partition is first in an answer
-            from.move(part, asked);
+            // The size limit truncated the first batch. It arrives whole when it leads a response.
+            from.move(part, requested);
         } else if (verdict instanceof BatchRules.Verdict.Append append) {
-            append(from, part, asked, at, batches, walk, append, answer);
+            append(from, part, requested, at, batches, walk, append, buffer);
         } else if (verdict instanceof BatchRules.Verdict.Fence) {
             part.onBatchEpoch(walk.maxEpoch());
             part.owner().epochTooLow();
@@ -173,7 +176,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             if (failed.failure().permanent()) {
                 part.owner().failed(failed.failure());
             } else {
-                bad.met(from, part, asked, batches, failed.failure());
+                bad.onCorruptBatch(from, part, requested, batches, failed.failure());
             }
         } else {
             throw new AssertionError(verdict);
@@ -183,22 +186,22 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
     private void append(
             SourceFetcher from,
             PartitionFetch part,
-            Slot asked,
+            Slot requested,
             Position at,
             ByteBuffer batches,
             Walk walk,
             BatchRules.Verdict.Append verdict,
-            ResponseBuffer answer) {
+            ResponseBuffer buffer) {
         ByteBuffer good = batches.slice(batches.position(), verdict.bytes());
         part.onBatchEpoch(walk.maxEpoch());
-        // a leader that is written to reads its high watermark first and then its batches, which may go beyond it
+        // A leader reads its high watermark before its batches, which can therefore exceed it.
         part.onRecordsUpTo(walk.nextOffset());
         if (verdict.raiseTo() >= 0) {
             part.owner().raiseEpoch(verdict.raiseTo());
         }
         CompletionStage<AppendOutcome> append;
         if (verdict.restartAt() >= 0) {
-            // the source's log starts inside its first batch: two steps here, so nothing is fetched ahead of them
+            // The source's log starts inside a batch. Fetching pauses while the log is moved.
             fetchers.detach(part);
             long base = verdict.restartAt();
             append = mirror.local().restartAt(part.id(), base).thenCompose(moved -> mirror.local()
@@ -209,25 +212,25 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
                     new Slot(
                             walk.nextOffset(),
                             walk.lastEpoch(),
-                            asked.leaderEpoch(),
+                            requested.leaderEpoch(),
                             mirror.config().fetch().partitionBytes()));
-            // after a batch that was put aside the log ends before it
-            boolean skips = part.badBatches().next(at.endOffset(), asked.leaderEpoch()) == asked.offset();
-            long end = skips ? at.endOffset() : asked.offset();
+            // After a quarantined batch, the log ends below the fetch offset.
+            boolean skips = part.badBatches().next(at.endOffset(), requested.leaderEpoch()) == requested.offset();
+            long end = skips ? at.endOffset() : requested.offset();
             append = tails.of(part, from.connection(), at)
-                    .thenCompose(proven -> mirror.local().appendMirrored(part.id(), end, good));
+                    .thenCompose(passed -> mirror.local().appendMirrored(part.id(), end, good));
         }
         part.beginWrite();
-        answer.retain();
+        buffer.retain();
         long generation = part.generation();
         append.whenComplete((outcome, failure) -> {
-            answer.release();
+            buffer.release();
             mirror.executor().post(() -> onAppended(part, generation, walk, verdict.bytes(), outcome, failure));
         });
     }
 
-    /** Looks at those too for which nothing new came since their connection was made; asked at every refresh. */
-    void prove(Collection<PartitionFetch> parts) {
+    /** Checks the tails of partitions that have received no records on their connection. Called at each metadata refresh. */
+    void checkTail(Collection<PartitionFetch> parts) {
         for (PartitionFetch part : parts) {
             Connection connection =
                     part.fetcher() == null ? null : part.fetcher().connection();
@@ -237,8 +240,8 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
                     && at.isPresent()
                     && !part.tail().startedOn(connection)) {
                 long generation = part.generation();
-                tails.of(part, connection, at.get()).whenComplete((proven, why) -> {
-                    if (why instanceof TailCheck.Missing missing
+                tails.of(part, connection, at.get()).whenComplete((passed, why) -> {
+                    if (why instanceof TailCheck.NotPassed missing
                             && missing.rewritten()
                             && generation == part.generation()) {
                         part.owner().failed(Failure.realign(missing.getMessage()));
@@ -253,7 +256,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         part.endWrite();
         boolean current = generation == part.generation();
         Throwable why = failure == null ? null : Causes.of(failure);
-        if (why instanceof TailCheck.Missing missing) {
+        if (why instanceof TailCheck.NotPassed missing) {
             if (current && missing.rewritten()) {
                 part.owner().failed(Failure.realign(missing.getMessage()));
             } else if (current) {
@@ -268,7 +271,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
                     .addKeyValue("partition", part)
                     .setCause(why)
                     .log("A mirrored append failed");
-            // an answer that came while the log went offline has taken the partition off its fetcher already
+            // If the log went offline, another response may have detached the partition already.
             if (current || offline(part)) {
                 boolean storage = why instanceof StorageFault;
                 part.owner().failed(storage ? Failure.storage(text) : Failure.realign(text));
@@ -283,7 +286,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
                 }
                 case STALE -> {
                     if (current) {
-                        fetchers.detach(part); // fetched again from the real log end below
+                        fetchers.detach(part); // reattached below, at the actual log end offset
                     }
                 }
                 case NOT_MIRRORED -> {
@@ -304,7 +307,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         }
     }
 
-    /** Its log was there when mirroring began, and the topic still is. */
+    /** Whether the log has gone offline while its topic still exists. */
     private boolean offline(PartitionFetch part) {
         return part.phase() == Phase.MIRRORING
                 && mirror.local().position(part.id()).isEmpty()

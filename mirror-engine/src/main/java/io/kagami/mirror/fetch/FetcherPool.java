@@ -22,11 +22,11 @@ import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Gives every partition that wants data to the connection of its source leader, and moves it when the leader moves. Loop only. */
+/** Assigns each partition to a fetcher for its source leader, and reassigns it when the leader changes. Used on the mirror's loop only. */
 final class FetcherPool {
     private static final long LEADER_BACKOFF_INITIAL_MS = 100;
     private static final long LEADER_BACKOFF_MAX_MS = 5000;
-    /** A partition whose local log is not open yet is looked at again after this. */
+    /** The retry interval for a partition whose log is not open yet. */
     private static final long LOCAL_WAIT_MS = 200;
 
     private record Key(int node, int index) {}
@@ -36,8 +36,8 @@ final class FetcherPool {
     private final IntFunction<SourceFetcher> newFetcher;
     private final Predicate<PartitionFetch> held;
     private final Map<Key, SourceFetcher> fetchers = new HashMap<>();
-    /** Want data, but nobody is known to lead them. */
-    private final Set<PartitionFetch> homeless = new LinkedHashSet<>();
+    /** Partitions that wait for metadata to name their leader. */
+    private final Set<PartitionFetch> leaderless = new LinkedHashSet<>();
 
     private boolean refreshing;
     private int refreshFailures;
@@ -58,9 +58,13 @@ final class FetcherPool {
         this.held = held;
     }
 
-    /** Starts to fetch from the local log end, if the partition wants that and nothing of it is in flight. */
+    /** Starts fetching at the log end offset, if the partition is started and has no write in flight. */
     void attach(PartitionFetch part) {
-        if (closed || !part.assignment().needsFetcher() || part.isWriting() || held.test(part) || source.isForeign()) {
+        if (closed
+                || !part.assignment().needsFetcher()
+                || part.isWriting()
+                || held.test(part)
+                || source.isWrongCluster()) {
 
             return;
         }
@@ -78,7 +82,7 @@ final class FetcherPool {
             }
             return;
         }
-        homeless.remove(part);
+        leaderless.remove(part);
         part.assignment().assign(fetchers.computeIfAbsent(home(part, leader), key -> newFetcher.apply(key.node())));
         part.fetcher().add(part, slot(part, local.get(), leader.epoch()));
     }
@@ -92,20 +96,20 @@ final class FetcherPool {
     private Slot slot(PartitionFetch part, Position local, int leaderEpoch) {
         boolean empty = local.startOffset() == local.endOffset();
         long from = part.badBatches().next(local.endOffset(), leaderEpoch);
-        // what was put aside may have had a later epoch than the last batch that is here
+        // A quarantined batch may have had a later epoch than the last appended one.
         int lastEpoch = empty || from != local.endOffset() ? -1 : local.lastBatchEpoch();
         return new Slot(from, lastEpoch, leaderEpoch, mirror.config().fetch().partitionBytes());
     }
 
-    /** The state does not want data any more. */
+    /** Ends fetching until the lifecycle starts it again. */
     void stop(PartitionFetch part) {
         part.assignment().stop();
         detach(part);
     }
 
-    /** Takes the partition off its connection; an answer on the way is dropped. */
+    /** Removes the partition from its fetcher. A response in flight is discarded. */
     void detach(PartitionFetch part) {
-        homeless.remove(part);
+        leaderless.remove(part);
         part.recordIdleProgress();
         SourceFetcher from = part.assignment().unassign();
         part.compaction().onUnassigned();
@@ -119,7 +123,11 @@ final class FetcherPool {
         }
     }
 
-    /** The broker we asked does not lead it (any more), or knows another epoch. {@code hinted}: the new leader is known already. */
+    /**
+     * Handles a wrong leader or leader epoch.
+     *
+     * @param hinted whether the response named the new leader
+     */
     void leaderError(PartitionFetch part, boolean hinted) {
         detach(part);
         if (hinted) {
@@ -129,28 +137,28 @@ final class FetcherPool {
         }
     }
 
-    /** Takes the partitions off their connection and asks whether the source still has the same topics by their names. */
+    /** Detaches the partitions and checks that their topic names still have the same ids on the source. */
     void identify(List<PartitionFetch> some, Consumer<PartitionFetch> same) {
         some.forEach(this::detach);
-        Map<PartitionFetch, Long> asked = new LinkedHashMap<>();
-        some.forEach(part -> asked.put(part, part.generation()));
+        Map<PartitionFetch, Long> requested = new LinkedHashMap<>();
+        some.forEach(part -> requested.put(part, part.generation()));
         Set<String> names = some.stream().map(part -> part.id().topic()).collect(Collectors.toSet());
         BiConsumer<PartitionFetch, Consumer<PartitionFetch>> current = (part, then) -> {
-            if (part.isWanted() && part.generation() == asked.get(part) && !closed) {
+            if (part.isWanted() && part.generation() == requested.get(part) && !closed) {
                 then.accept(part);
             }
         };
         source.metadata(
                 names,
-                answer -> some.forEach(part -> current.accept(
+                metadata -> some.forEach(part -> current.accept(
                         part, source.same(part.sourceKey()) ? same : other -> leaderError(other, false))),
                 failure -> some.forEach(part -> current.accept(part, gone -> leaderError(gone, false))));
     }
 
-    /** Nobody was asked yet, as at a start: there is nothing to wait for, and all that are in this case are asked for together. */
+    /** The first lookup needs no backoff. Partitions added in the same task share one request. */
     private void lookForLeader(PartitionFetch part) {
         part.assignment().onLeaderError();
-        homeless.add(part);
+        leaderless.add(part);
         mirror.executor().post(this::refreshSoon);
     }
 
@@ -158,7 +166,7 @@ final class FetcherPool {
         part.assignment().onLeaderError();
         mirror.executor().after(backoffMs(part.assignment().leaderErrors()), () -> {
             if (part.isWanted() && part.fetcher() == null && !closed) {
-                homeless.add(part);
+                leaderless.add(part);
                 refreshSoon();
             }
         });
@@ -172,7 +180,7 @@ final class FetcherPool {
                 mirror.executor().jitter());
     }
 
-    /** Asks who leads the topics of the homeless and of lost connections; one question at a time, for ever while it fails. */
+    /** Requests metadata for leaderless partitions and lost connections, one request at a time, until it succeeds. */
     void refreshSoon() {
         if (refreshing || closed) {
             return;
@@ -187,22 +195,22 @@ final class FetcherPool {
 
     private void refresh() {
         Set<String> topics = new TreeSet<>();
-        homeless.forEach(p -> topics.add(p.id().topic()));
+        leaderless.forEach(p -> topics.add(p.id().topic()));
         for (SourceFetcher fetcher : fetchers.values()) {
             if (!fetcher.connected()) {
                 fetcher.parts().forEach(p -> topics.add(p.id().topic()));
             }
         }
-        if (closed || topics.isEmpty() || source.isForeign()) {
+        if (closed || topics.isEmpty() || source.isWrongCluster()) {
             refreshing = false;
             return;
         }
         source.metadata(
                 topics,
-                answer -> {
+                metadata -> {
                     refreshing = false;
                     refreshFailures = 0;
-                    rehome();
+                    reassign();
                 },
                 failure -> {
                     refreshing = false;
@@ -211,17 +219,17 @@ final class FetcherPool {
                 });
     }
 
-    /** Rates, and the number of connections, may be others now. */
+    /** Applies a changed throttle or number of connections. */
     void configured() {
 
         List.copyOf(fetchers.values()).forEach(SourceFetcher::rateChanged);
-        rehome();
+        reassign();
     }
 
-    /** The leaders may have changed. */
-    void rehome() {
-        List<PartitionFetch> moved = new ArrayList<>(homeless);
-        homeless.clear();
+    /** Moves partitions whose leader or leader epoch has changed. */
+    void reassign() {
+        List<PartitionFetch> moved = new ArrayList<>(leaderless);
+        leaderless.clear();
         fetchers.forEach((key, fetcher) -> {
             for (PartitionFetch part : fetcher.parts()) {
                 Leader leader = source.leader(part.id().topic(), part.id().partition());
@@ -242,6 +250,6 @@ final class FetcherPool {
         fetchers.values().forEach(fetcher -> fetcher.parts().forEach(TailCheck::drop));
         List.copyOf(fetchers.values()).forEach(SourceFetcher::close);
         fetchers.clear();
-        homeless.clear();
+        leaderless.clear();
     }
 }

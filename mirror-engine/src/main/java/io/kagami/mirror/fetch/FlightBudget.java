@@ -5,12 +5,11 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Bytes that may be asked for or wait for their append, over all mirrors of this broker: back-pressure without a queue of data. A grant may be
- * less than wanted, and is never more than a share that leaves as much for every other connection, or those that were first would keep it all. Who
- * gets nothing is woken when bytes come back. Thread-safe.
+ * Bounds the bytes that are requested or waiting to be appended, across all mirrors of this broker. A grant never exceeds a connection's fair share, so
+ * that no connection starves. A caller that gets nothing is woken when bytes are returned. Thread-safe.
  */
 public final class FlightBudget {
-    /** One that is asked for, and one that waits for its append. */
+    /** One request in flight, and one response waiting to be appended. */
     private static final int GRANTS_PER_CONNECTION = 2;
 
     private final long bytesMax;
@@ -29,22 +28,22 @@ public final class FlightBudget {
         this.rate = new ByteRate(bytesPerSecond);
     }
 
-    /** As for {@link ByteRate#change}. Who waits for the old rate must be woken by the caller. */
+    /** See {@link ByteRate#change}. The caller must wake fetchers that wait under the old rate. */
     public synchronized void rate(long bytesPerSecond) {
         rate.change(bytesPerSecond);
     }
 
-    /** How long nobody should ask for more, in ms. */
+    /** How long the throttle delays the next request. */
     public synchronized long delayMs(long nowMs) {
         return rate.delayMs(nowMs);
     }
 
-    /** That much was received. */
+    /** Charges a response to the throttle. */
     public synchronized void received(long bytes, long nowMs) {
         rate.spend(bytes, nowMs);
     }
 
-    /** Most that should be asked for at once. */
+    /** The largest request that the throttle allows. */
     public synchronized long burst() {
         return rate.burst();
     }
@@ -59,8 +58,8 @@ public final class FlightBudget {
     }
 
     /**
-     * Takes between {@code min} and {@code wanted} bytes, or its share if that is less, or nothing (0): then {@code wake} runs once, on some thread,
-     * when it is worth asking again.
+     * Grants between {@code min} and {@code wanted} bytes, or the fair share if that is less. If it returns 0, {@code wake} runs once, on any thread, when
+     * bytes are returned.
      */
     public synchronized long take(long min, long wanted, Runnable wake) {
         long share = Math.max(1, bytesMax / GRANTS_PER_CONNECTION / Math.max(1, connections));
@@ -75,7 +74,7 @@ public final class FlightBudget {
         return 0;
     }
 
-    /** An answer was larger than what was granted for it (one large batch): takes the rest, even beyond the bound. */
+    /** Accounts for a response that exceeded its grant because of one large batch. This may exceed the bound. */
     public synchronized void takeMore(long bytes) {
         used += bytes;
     }

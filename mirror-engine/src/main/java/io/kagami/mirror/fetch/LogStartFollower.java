@@ -42,7 +42,7 @@ final class LogStartFollower {
         }
         Position at = local.get();
         if (part.sourceStart() > part.reached(at.endOffset())) {
-            return; // a gap: whether anything is cut for it is up to retention.gap.policy
+            return; // a retention gap, which alignment handles
         }
         long target = Math.min(part.sourceStart(), at.endOffset());
         if (target > at.startOffset() && part.phase() == Phase.MIRRORING) {

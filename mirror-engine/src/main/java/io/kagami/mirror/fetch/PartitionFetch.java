@@ -284,7 +284,7 @@ public final class PartitionFetch {
                 caughtUpAtMs,
                 mirroredBytes,
                 assignment.responded(),
-                isAssigned() && assignment.leaderErrors() == 0 ? fetcher().answeredAtMs() : -1,
+                isAssigned() && assignment.leaderErrors() == 0 ? fetcher().respondedAtMs() : -1,
                 isAssigned() ? fetcher().slowedBy() : null);
     }
 

@@ -11,24 +11,24 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Lets the topics of {@code priority.topics} catch up first: while one of them does not reach in half a second where the source was before, nothing
- * else is fetched. What the source gets meanwhile does not count, so one that is written to without pause holds nobody back. One that can't be
- * fetched at all does not either, but for the first seconds of a mirror, in which all of them find out where they stand. Loop only.
+ * Lets {@code priority.topics} catch up first: other topics are not fetched while a priority partition is below the source end offset of half a second
+ * ago. Steady writes therefore block nothing. Nor does a priority partition that cannot be fetched, except during the mirror's first seconds. Used on
+ * the mirror's loop only.
  */
 final class PriorityGate {
-    private static final long LOOK_MS = 500;
+    private static final long CHECK_MS = 500;
     private static final long BEGIN_MS = 10_000;
 
     private final MirrorContext mirror;
     private final Supplier<Collection<PartitionFetch>> parts;
     private final FetcherPool fetchers;
-    /** The source's end at the last look. */
+    /** The source's end offsets at the previous check. */
     private final Map<PartitionFetch, Long> ends = new HashMap<>();
 
     private final Map<String, Boolean> chosen = new HashMap<>();
     private TopicSelector selector;
     private MirrorExecutor.Cancel timer = () -> {};
-    private boolean looking;
+    private boolean checking;
     private boolean holding;
     private long beganMs;
 
@@ -38,20 +38,20 @@ final class PriorityGate {
         this.fetchers = fetchers;
     }
 
-    /** Before the first partition is taken up. */
+    /** Must be called before the first partition is added. */
     void begin() {
         beganMs = mirror.executor().elapsedMs();
         configured();
-        holding = looking;
+        holding = checking;
     }
 
-    /** The selection may be another one now. */
+    /** Applies a changed {@code priority.topics}. */
     void configured() {
         selector = mirror.config().priority();
         chosen.clear();
-        if (!looking && !selector.isEmpty()) {
-            looking = true;
-            timer = mirror.executor().after(LOOK_MS, this::look);
+        if (!checking && !selector.isEmpty()) {
+            checking = true;
+            timer = mirror.executor().after(CHECK_MS, this::check);
         }
     }
 
@@ -64,7 +64,7 @@ final class PriorityGate {
         return chosen.computeIfAbsent(part.id().topic(), selector::includes);
     }
 
-    private void look() {
+    private void check() {
         boolean behind = false;
         for (PartitionFetch part : parts.get()) {
             behind |= first(part) && behind(part);
@@ -83,9 +83,9 @@ final class PriorityGate {
                 }
             }
         }
-        looking = holding || !selector.isEmpty();
-        if (looking) {
-            timer = mirror.executor().after(LOOK_MS, this::look);
+        checking = holding || !selector.isEmpty();
+        if (checking) {
+            timer = mirror.executor().after(CHECK_MS, this::check);
         }
     }
 
@@ -99,13 +99,13 @@ final class PriorityGate {
             boolean aligning = part.phase() == null || part.phase() == Phase.LOG_ALIGNMENT;
             return beginning && (aligning || part.isWanted());
         }
-        long here = mirror.local()
+        long destination = mirror.local()
                 .position(part.id())
                 .map(Position::endOffset)
                 .map(part::reached)
                 .orElse(Long.MAX_VALUE);
         Long before = ends.put(part, part.sourceEnd());
-        return here < (before != null ? before : beginning ? part.sourceEnd() : here);
+        return destination < (before != null ? before : beginning ? part.sourceEnd() : destination);
     }
 
     void close() {

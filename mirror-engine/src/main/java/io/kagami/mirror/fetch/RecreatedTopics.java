@@ -10,7 +10,7 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes into the loss ledger where the copy of a topic ends that is another one at the source now. Loop only. */
+/** Records in the loss ledger where a copy ends whose source topic was recreated. Used on the mirror's loop only. */
 final class RecreatedTopics {
     private static final Logger LOG = LoggerFactory.getLogger(RecreatedTopics.class);
     private static final long RETRY_MS = 1000;
@@ -22,10 +22,10 @@ final class RecreatedTopics {
     }
 
     /**
-     * What the old topic had and is not here is lost. Written once for each new topic; the ledger ignores repeats after a restart.
+     * Writes one entry per recreation. The ledger ignores duplicates after a restart.
      *
-     * @param mark tells the new topic, -1 when nothing does
-     * @param why how it was noticed
+     * @param mark identifies the new topic, or -1 if it has no id
+     * @param why how the recreation was detected
      */
     void note(PartitionFetch part, long mark, String why) {
         if (part.phase() != Phase.STOPPED && part.noticeRecreation(mark)) {

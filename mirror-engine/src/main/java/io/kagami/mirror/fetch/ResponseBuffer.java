@@ -3,10 +3,7 @@ package io.kagami.mirror.fetch;
 import io.kagami.protocol.client.Reply;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * The life of one answer's buffer: it is given back when it has been walked and every append of it has completed, on whatever thread
- * comes last.
- */
+/** Counts references to a fetch response. The buffer and its budget are released, on any thread, when it is processed and all its appends have completed. */
 final class ResponseBuffer {
     private final Reply reply;
     private final Runnable giveBudget;
@@ -19,12 +16,12 @@ final class ResponseBuffer {
         this.done = done;
     }
 
-    /** An append uses the buffer from now on. */
+    /** Adds a reference for an append. */
     void retain() {
         holders.incrementAndGet();
     }
 
-    /** Such an append has completed, well or not. */
+    /** Drops the reference of an append that has succeeded or failed. */
     void release() {
         if (holders.decrementAndGet() == 0) {
             reply.close();
@@ -33,7 +30,7 @@ final class ResponseBuffer {
         }
     }
 
-    /** All of it has been looked at. */
+    /** Drops the fetcher's own reference. */
     void walked() {
         release();
     }

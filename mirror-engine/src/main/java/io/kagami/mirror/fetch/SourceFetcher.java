@@ -30,14 +30,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection to one source broker that fetches many partitions in one session, as a plain consumer. At most one request is in
- * flight, and at most one answer waits for its appends while the next is fetched. Losing the connection is no failure of a partition: it
- * reconnects for ever. Used on the mirror's loop only.
+ * Fetches many partitions from one source broker as a consumer, over one connection and fetch session. At most one request is in flight while one
+ * response is being appended. A lost connection fails no partition and is retried indefinitely. Used on the mirror's loop only.
  */
 final class SourceFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(SourceFetcher.class);
     private static final short FETCH = 1;
-    private static final int ANSWERS_UNAPPENDED_MAX = 1;
+    private static final int UNAPPENDED_RESPONSES_MAX = 1;
     private static final int THROTTLE_MAX_MS = 60_000;
     private static final int YIELD_MS = 100;
     private static final String SOURCE_QUOTA = "throttled by a source quota";
@@ -54,28 +53,28 @@ final class SourceFetcher {
     private final Map<Uuid, String> names = new HashMap<>();
     private int withoutId;
 
-    /** One of these made an answer that was too large: each is asked for alone once. */
+    /** One of these partitions caused an oversized response. Each is requested alone once. */
     private final Set<SourceKey> suspects = new LinkedHashSet<>();
-    /** Of these it is not known whether the leader has the same topic, and a log that goes on where ours ends. */
+    /** Partitions whose topic id and log have not been compared with this leader's. */
     private final Set<PartitionFetch> uncompared = new LinkedHashSet<>();
-    /** What the request in flight asks for alone, or null. */
+    /** The only partition of the request in flight, or null. */
     private SourceKey alone;
 
     private Connection connection;
     private int versionMax;
     private boolean sessionById;
     private boolean inFlight;
-    private boolean silent;
-    /** Ends the silence. */
-    private MirrorExecutor.Cancel silence = () -> {};
-    /** Our own rate is the reason for it. */
+    private boolean paused;
+    /** The timer that ends the pause. */
+    private MirrorExecutor.Cancel pauseTimer = () -> {};
+    /** Whether the pause is due to Kagami's own throttle. */
     private boolean paced;
 
     private int unappended;
     private boolean waitingForBudget;
     private boolean pumpPosted;
     private final AnswerSize size = new AnswerSize();
-    /** Why less is fetched than there is, or null. */
+    /** The quota or throttle that limits fetching, or null. */
     private String slowedBy;
 
     /** Partitions that no response has reported since they were added. */
@@ -86,33 +85,30 @@ final class SourceFetcher {
     private long requestedAtMs = -1;
     private boolean throttled;
 
-    private long answeredAtMs = -1;
-    private long answeredBeforeMs = -1;
+    private long respondedAtMs = -1;
+    private long previousResponseAtMs = -1;
     private boolean closed;
 
-    /** Who makes use of the answers. */
+    /** Handles responses and errors. */
     interface Listener {
-        /** One partition's part of an answer that is not stale. Data that is kept is retained on {@code answer}. */
+        /** Handles one partition of a current response. To keep its data, retain the buffer. */
         void onPartition(
                 SourceFetcher from,
                 PartitionFetch part,
-                Slot asked,
+                Slot requested,
                 FetchResponseData.PartitionData data,
-                ResponseBuffer answer);
+                ResponseBuffer buffer);
 
-        /**
-         * Before they are fetched: of this broker, which is asked by name and may not compare logs by itself, it is not known whether it has the
-         * same topics, and logs that go on where ours end.
-         */
+        /** The broker's Fetch version has no topic ids and may not detect divergence, so these partitions must be compared before they are fetched. */
         void onUncompared(List<PartitionFetch> parts);
 
-        /** The connection is gone or was never made; it is tried again. */
+        /** The connection failed or was lost, and is retried. */
         void onLost(SourceFetcher from, Throwable why);
 
-        /** The source can't be made to answer for this partition within the bounds of an answer, also when it is asked for alone. */
+        /** The response exceeds the size limit even when the partition is requested alone. */
         void onTooLarge(PartitionFetch part, String text);
 
-        /** It can't work on this broker: all its partitions fail with the text. */
+        /** The broker cannot be fetched from, so all its partitions fail. */
         void onUnusable(SourceFetcher from, String text);
     }
 
@@ -139,7 +135,7 @@ final class SourceFetcher {
         return node;
     }
 
-    /** The connection that there is, or null. */
+    /** Null while disconnected. */
     Connection connection() {
         return connection;
     }
@@ -148,29 +144,29 @@ final class SourceFetcher {
         return connection != null && connection.open();
     }
 
-    /** Whether the source tells topics by their names alone. */
+    /** Whether the session identifies topics by name instead of by id. */
     boolean byName() {
         return !sessionById;
     }
 
-    /** Since when and why this broker gives no answers, a sentence; null while it does, and before the first attempt. */
+    /** Since when and why the broker does not respond, or null. */
     String trouble() {
         return connector.trouble();
     }
 
-    /** Why less is fetched than there is, or null. */
+    /** The quota or throttle that limits fetching, or null. */
     String slowedBy() {
         return slowedBy;
     }
 
-    /** When the last answer came, in ms; -1 before the first. */
-    long answeredAtMs() {
-        return answeredAtMs;
+    /** The time of the last response; -1 before the first. */
+    long respondedAtMs() {
+        return respondedAtMs;
     }
 
-    /** When the answer before it came. */
-    long answeredBeforeMs() {
-        return answeredBeforeMs;
+    /** The time of the response before the last. */
+    long previousResponseAtMs() {
+        return previousResponseAtMs;
     }
 
     /**
@@ -220,12 +216,12 @@ final class SourceFetcher {
         pumpSoon();
     }
 
-    /** The next request asks from this slot on. */
+    /** Sets the position for the next request. */
     void move(PartitionFetch part, Slot slot) {
         session.put(part.sourceKey(), slot);
     }
 
-    /** Leader epoch that requests for the partition carry; -1 when it is not here. */
+    /** The leader epoch in the partition's requests, or -1 if this fetcher does not have it. */
     int epochOf(PartitionFetch part) {
         Slot slot = session.slot(part.sourceKey());
         return slot == null ? -1 : slot.leaderEpoch();
@@ -268,10 +264,10 @@ final class SourceFetcher {
     private void pump() {
         if (closed
                 || inFlight
-                || silent
+                || paused
                 || connector.busy()
                 || parts.isEmpty()
-                || unappended > ANSWERS_UNAPPENDED_MAX) {
+                || unappended > UNAPPENDED_RESPONSES_MAX) {
             return;
         }
         if (connection == null) {
@@ -283,7 +279,7 @@ final class SourceFetcher {
         }
         if (source.probes().needsQuota(node)) {
             slowedBy = SOURCE_QUOTA;
-            silentFor(YIELD_MS);
+            pauseFor(YIELD_MS);
             return;
         }
         if (versionMax != source.fetchVersionMax()) {
@@ -291,15 +287,15 @@ final class SourceFetcher {
             session.reset();
             uncompared.addAll(parts.values());
         }
-        int speaks = Math.min(versionMax, connection.version(FETCH).orElse(FetchRequests.VERSION_MIN));
+        int supportedVersion = Math.min(versionMax, connection.version(FETCH).orElse(FetchRequests.VERSION_MIN));
         if (!uncompared.isEmpty()) {
             List<PartitionFetch> some = List.copyOf(uncompared);
             uncompared.clear();
-            if (speaks < FetchRequests.BY_ID) {
+            if (supportedVersion < FetchRequests.BY_ID) {
                 listener.onUncompared(some.stream()
                         .filter(part -> parts.get(part.sourceKey()) == part)
                         .toList());
-                pumpSoon(); // for what is left here
+                pumpSoon(); // for the remaining partitions
                 return;
             }
         }
@@ -307,7 +303,7 @@ final class SourceFetcher {
         long wait = Math.max(rate.delayMs(nowMs), budget.delayMs(nowMs));
         if (wait > 0) {
             slowedBy = "throttled by throttle.rate or mirror.replication.throttled.rate";
-            silentFor(Math.min(wait, THROTTLE_MAX_MS));
+            pauseFor(Math.min(wait, THROTTLE_MAX_MS));
             paced = true;
             return;
         }
@@ -319,8 +315,8 @@ final class SourceFetcher {
             waitingForBudget = true;
             return;
         }
-        boolean byId = withoutId == 0 && speaks >= FetchRequests.BY_ID;
-        int version = byId ? speaks : Math.min(speaks, FetchRequests.BY_ID - 1);
+        boolean byId = withoutId == 0 && supportedVersion >= FetchRequests.BY_ID;
+        int version = byId ? supportedVersion : Math.min(supportedVersion, FetchRequests.BY_ID - 1);
         if (byId != sessionById) {
             session.reset(); // a session is by name or by id, never both
             sessionById = byId;
@@ -331,7 +327,7 @@ final class SourceFetcher {
         FetchRequestData request =
                 FetchRequests.of(plan, FetchPlan.within(limits, granted), version, source::fencingEpoch);
         if (alone != null) {
-            request.setMaxWaitMs(0); // the others wait for it
+            request.setMaxWaitMs(0); // do not delay the other partitions
         }
         inFlight = true;
         requestedAtMs = mirror.executor().nowMs();
@@ -341,7 +337,7 @@ final class SourceFetcher {
                 used.send(request, version),
                 reply -> {
                     size.answered(reply.sizeInBytes(), mirror.executor().elapsedMs() - nowMs, timeoutMs);
-                    onAnswer(used, plan, granted, nowMs, reply);
+                    onResponse(used, plan, granted, nowMs, reply);
                 },
                 failure -> {
                     if (mirror.executor().elapsedMs() - nowMs >= timeoutMs) {
@@ -359,7 +355,7 @@ final class SourceFetcher {
         });
     }
 
-    private void onAnswer(Connection used, Plan<SourceKey> plan, long granted, long sentAtMs, Reply reply) {
+    private void onResponse(Connection used, Plan<SourceKey> plan, long granted, long sentAtMs, Reply reply) {
         long nowMs = mirror.executor().elapsedMs();
         rate.spend(reply.sizeInBytes(), nowMs);
         budget.received(reply.sizeInBytes(), nowMs);
@@ -367,12 +363,12 @@ final class SourceFetcher {
         if (more > 0) {
             budget.takeMore(more);
         }
-        // what was granted but not used comes back at once
+        // The unused part of the grant is returned immediately.
         long held = more > 0 ? granted + more : reply.sizeInBytes();
         if (held < granted) {
             budget.give(granted - held);
         }
-        ResponseBuffer answer = new ResponseBuffer(
+        ResponseBuffer buffer = new ResponseBuffer(
                 reply, () -> budget.give(held), () -> mirror.executor().post(this::appended));
         unappended++;
         try {
@@ -382,8 +378,8 @@ final class SourceFetcher {
             inFlight = false;
             suspects.remove(alone);
             connector.succeeded();
-            answeredBeforeMs = answeredAtMs;
-            answeredAtMs = mirror.executor().nowMs();
+            previousResponseAtMs = respondedAtMs;
+            respondedAtMs = mirror.executor().nowMs();
             source.reachable();
             FetchResponseData body = (FetchResponseData) reply.body();
             if (body.errorCode() != 0) {
@@ -403,7 +399,7 @@ final class SourceFetcher {
                     if (!records && data.errorCode() == 0 && data.preferredReadReplica() >= 0) {
                         source.onRedirect();
                     }
-                    onPartition(plan, name, topic.topicId(), data, answer);
+                    onPartition(plan, name, topic.topicId(), data, buffer);
                 }
             }
             throttled = body.throttleTimeMs() > 0 && body.responses().isEmpty();
@@ -413,31 +409,31 @@ final class SourceFetcher {
             }
             slowedBy = body.throttleTimeMs() > 0 ? SOURCE_QUOTA : null;
             if (body.throttleTimeMs() > 0) {
-                silentFor(Math.min(body.throttleTimeMs(), THROTTLE_MAX_MS));
+                pauseFor(Math.min(body.throttleTimeMs(), THROTTLE_MAX_MS));
             } else if (source.redirects() && !anyRecords) {
                 // A redirecting leader responds without waiting.
-                silentFor(Math.max(0, sentAtMs + mirror.config().fetch().waitMs() - nowMs));
+                pauseFor(Math.max(0, sentAtMs + mirror.config().fetch().waitMs() - nowMs));
             }
         } finally {
-            answer.walked();
+            buffer.walked();
             pump();
         }
     }
 
     private void onPartition(
-            Plan<SourceKey> plan, String name, Uuid id, FetchResponseData.PartitionData data, ResponseBuffer answer) {
+            Plan<SourceKey> plan, String name, Uuid id, FetchResponseData.PartitionData data, ResponseBuffer buffer) {
         if (name == null) {
             return; // removed meanwhile
         }
-        // an answer by name does not tell the id: the one we asked for is the only one in the session
+        // A response by name has no topic id, but the session has only one id per name.
         SourceKey key = new SourceKey(name, id, data.partitionIndex());
         if (!parts.containsKey(key) && id.equals(Uuid.ZERO_UUID)) {
             key = new SourceKey(name, source.topicId(name), data.partitionIndex());
         }
-        Slot asked = session.asked(key, plan.number());
+        Slot requested = session.asked(key, plan.number());
         PartitionFetch part = parts.get(key);
-        if (asked != null && part != null) {
-            listener.onPartition(this, part, asked, data, answer);
+        if (requested != null && part != null) {
+            listener.onPartition(this, part, requested, data, buffer);
         }
     }
 
@@ -470,26 +466,26 @@ final class SourceFetcher {
                     .addKeyValue("sourceBroker", node)
                     .addKeyValue("error", error)
                     .log("The source broker rejected a fetch request");
-            silentFor(mirror.config().fetchBackoffMs());
+            pauseFor(mirror.config().fetchBackoffMs());
         }
     }
 
-    /** A quota of the source, or a refusal: no request for a while. */
-    private void silentFor(long delayMs) {
-        silence.cancel();
-        silent = true;
+    /** Pauses requests after throttling or an error. */
+    private void pauseFor(long delayMs) {
+        pauseTimer.cancel();
+        paused = true;
         paced = false;
-        silence = mirror.executor().after(delayMs, () -> {
-            silent = false;
+        pauseTimer = mirror.executor().after(delayMs, () -> {
+            paused = false;
             pump();
         });
     }
 
-    /** Who waits for the old rate looks at the new one. */
+    /** Ends a pause that was computed for the previous throttle. */
     void rateChanged() {
-        if (silent && paced) {
-            silence.cancel();
-            silent = false;
+        if (paused && paced) {
+            pauseTimer.cancel();
+            paused = false;
             pumpSoon();
         }
     }
@@ -510,17 +506,17 @@ final class SourceFetcher {
         return false;
     }
 
-    /** What the source answered has no usable length. Which partition is it? Whoever is alone when it happens. */
+    /** Finds the cause of an oversized response: a partition fails only if it was requested alone. */
     private void suspect(Throwable why) {
-        PartitionFetch guilty =
+        PartitionFetch culprit =
                 alone == null && parts.size() == 1 ? parts.values().iterator().next() : parts.get(alone);
-        if (guilty == null) {
+        if (culprit == null) {
             suspects.addAll(parts.keySet());
             return;
         }
-        suspects.remove(guilty.sourceKey());
+        suspects.remove(culprit.sourceKey());
         listener.onTooLarge(
-                guilty,
+                culprit,
                 "the fetch response for this partition alone is too large: " + Texts.reason(why)
                         + " (mirror.fetch.hard.max.bytes)");
     }

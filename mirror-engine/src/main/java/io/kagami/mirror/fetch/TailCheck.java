@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Before anything that comes on a new connection is appended, the last batch that is here is compared with the source's: a leader that lost its
- * newest records in a crash and has written as many again shows it in nothing else. A partition without news costs nothing. Loop only.
+ * Compares a log's last batch with the source's before the first append from a new connection. Nothing else reveals a leader that lost its newest
+ * records in a crash and has since written as many. Used on the mirror's loop only.
  */
 final class TailCheck {
     private final BatchProbe probe;
@@ -20,17 +20,17 @@ final class TailCheck {
     private final IdentityHashMap<CompletableFuture<Void>, List<CompletableFuture<Void>>> waiting =
             new IdentityHashMap<>();
 
-    /** Nothing is appended. */
-    static final class Missing extends RuntimeException {
+    /** The check did not pass, so nothing is appended. */
+    static final class NotPassed extends RuntimeException {
         private static final long serialVersionUID = 1L;
         private final boolean rewritten;
 
-        private Missing(boolean rewritten, String text) {
+        private NotPassed(boolean rewritten, String text) {
             super(text, null, false, false);
             this.rewritten = rewritten;
         }
 
-        /** The source has other records there; else it is not known. */
+        /** True if the source has different records; false if they could not be compared. */
         boolean rewritten() {
             return rewritten;
         }
@@ -58,12 +58,12 @@ final class TailCheck {
 
     /** Fails with {@link Missing}. The results of several calls complete in the order of the calls. */
     CompletableFuture<Void> of(PartitionFetch part, Connection connection, Position at) {
-        CompletableFuture<Void> proof = prove(part, connection, at);
-        if (proof.isDone()) {
-            return proof;
+        CompletableFuture<Void> check = checkTail(part, connection, at);
+        if (check.isDone()) {
+            return check;
         }
-        if (waiting.putIfAbsent(proof, new ArrayList<>()) == null) {
-            proof.whenComplete((proven, failure) -> waiting.remove(proof).forEach(caller -> {
+        if (waiting.putIfAbsent(check, new ArrayList<>()) == null) {
+            check.whenComplete((passed, failure) -> waiting.remove(check).forEach(caller -> {
                 if (failure == null) {
                     caller.complete(null);
                 } else {
@@ -72,50 +72,50 @@ final class TailCheck {
             }));
         }
         CompletableFuture<Void> result = new CompletableFuture<>();
-        waiting.get(proof).add(result);
+        waiting.get(check).add(result);
         return result;
     }
 
-    private CompletableFuture<Void> prove(PartitionFetch part, Connection connection, Position at) {
+    private CompletableFuture<Void> checkTail(PartitionFetch part, Connection connection, Position at) {
         if (part.tail().connection == connection) {
             return part.tail().result;
         }
         // A pending proof that is only replaced could release its append after the partition has stopped.
         drop(part, part.tail().result, "the connection was replaced");
-        CompletableFuture<Void> proof = new CompletableFuture<>();
+        CompletableFuture<Void> check = new CompletableFuture<>();
         part.tail().connection = connection;
-        part.tail().result = proof;
+        part.tail().result = check;
         if (at.startOffset() == at.endOffset() || part.sourceStart() >= at.endOffset()) {
-            proof.complete(null);
-            return proof;
+            check.complete(null);
+            return check;
         }
         probe.compare(part.id(), at.endOffset(), outcome -> {
-            if (outcome instanceof Outcome.NoAnswer no) {
-                drop(part, proof, no.text());
+            if (outcome instanceof Outcome.Unavailable no) {
+                drop(part, check, no.text());
             } else if (outcome instanceof Outcome.Beyond) {
-                drop(part, proof, "the destination log changed during the check");
+                drop(part, check, "the destination log changed during the check");
             } else if (outcome instanceof Outcome.Compared compared && compared.verdict() == Verdict.OTHER) {
                 part.tail().connection = null;
-                proof.completeExceptionally(
-                        new Missing(true, "the last destination records differ from the source's at the same offsets"));
+                check.completeExceptionally(new NotPassed(
+                        true, "the last destination records differ from the source's at the same offsets"));
             } else {
-                proof.complete(null);
+                check.complete(null);
             }
         });
-        return proof;
+        return check;
     }
 
-    /** The partition leaves its connection: nobody waits for the source any more, and what it is found to be elsewhere does not count here. */
+    /** Cancels a pending check and forgets a finished one, when the partition leaves its connection. */
     static void drop(PartitionFetch part) {
         drop(part, part.tail().result, "the check was cancelled");
         part.tail().connection = null;
     }
 
-    private static void drop(PartitionFetch part, CompletableFuture<Void> proof, String why) {
-        if (!proof.isDone()) {
-            part.tail().connection = part.tail().result == proof ? null : part.tail().connection;
-            proof.completeExceptionally(
-                    new Missing(false, "the last destination records could not be compared with the source's: " + why));
+    private static void drop(PartitionFetch part, CompletableFuture<Void> check, String why) {
+        if (!check.isDone()) {
+            part.tail().connection = part.tail().result == check ? null : part.tail().connection;
+            check.completeExceptionally(new NotPassed(
+                    false, "the last destination records could not be compared with the source's: " + why));
         }
     }
 }

@@ -70,7 +70,7 @@ final class TailComparison {
     }
 
     private void onOutcome(PartitionFetch part, BatchProbe.Outcome outcome) {
-        if (outcome instanceof BatchProbe.Outcome.NoAnswer none) {
+        if (outcome instanceof BatchProbe.Outcome.Unavailable none) {
             failed.accept(part, "the last destination batch could not be compared with the source's: " + none.text());
         } else if (outcome instanceof BatchProbe.Outcome.Beyond
                 || (outcome instanceof BatchProbe.Outcome.Compared compared && compared.verdict() == Verdict.OTHER)) {

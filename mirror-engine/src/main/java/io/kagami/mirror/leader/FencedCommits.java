@@ -53,7 +53,7 @@ final class FencedCommits {
                 offset.evenIfSubscribed());
     }
 
-    /** Walks the local epoch history back from its end: what is committed is mostly near it. */
+    /** Searches the epoch history backwards, because committed offsets are usually near the end. */
     private int epochAt(MirrorPartition id, Position log, long offset) {
         if (offset < log.startOffset() || offset >= log.endOffset()) {
             return -1;

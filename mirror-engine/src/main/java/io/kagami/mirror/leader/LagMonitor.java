@@ -96,7 +96,10 @@ final class LagMonitor {
         mirror.meters()
                 .lag()
                 .publish(
-                        source.isReachable() && !source.isForeign() && source.silentMs() != Long.MAX_VALUE && !hangs,
+                        source.isReachable()
+                                && !source.isWrongCluster()
+                                && source.silentMs() != Long.MAX_VALUE
+                                && !hangs,
                         topics,
                         stalls.values());
         poll(unmeasured, nowMs);
@@ -128,7 +131,7 @@ final class LagMonitor {
                 || unmeasured.isEmpty()
                 || nowMs - polledAtMs < POLL_MS
                 || !source.isReachable()
-                || source.isForeign()) {
+                || source.isWrongCluster()) {
             return;
         }
         polling = true;

@@ -129,7 +129,7 @@ public final class MirrorLeader implements PartitionLeaders {
     public void onWrongCluster() {
         for (PartitionLifecycle part : partitions.all()) {
             if (part.phase() != Phase.STOPPED) {
-                part.failed(Failure.permanent(shared.source().foreignText()));
+                part.failed(Failure.permanent(shared.source().wrongClusterText()));
             }
         }
     }

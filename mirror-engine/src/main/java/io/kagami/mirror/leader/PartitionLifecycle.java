@@ -240,8 +240,8 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
     private void run(Effect effect) {
         boolean needsSource =
                 effect instanceof Effect.Align || effect instanceof Effect.Converge || effect instanceof Effect.Fetch;
-        if (needsSource && shared.source().isForeign()) {
-            failed(Failure.permanent(shared.source().foreignText()));
+        if (needsSource && shared.source().isWrongCluster()) {
+            failed(Failure.permanent(shared.source().wrongClusterText()));
         } else if (effect instanceof Effect.Align) {
             shared.alignment().align(alignment);
         } else if (effect instanceof Effect.Converge) {

@@ -80,7 +80,7 @@ final class Mirror implements LeaderEvents {
         }
         MirrorConfig before = mirror.config();
         mirror.settings().change(config);
-        if (!config.sameWay(before)) {
+        if (!config.sameConnectionSettings(before)) {
             source.reconnect(client.get(), config.expectedClusterId());
         }
         configured();

@@ -75,7 +75,7 @@ public final class RunningMirrors implements MirrorEngine {
     private final Map<String, Entry> mirrors = new ConcurrentHashMap<>();
     private boolean closed;
 
-    /** @param pending a look at the metadata is posted already: many changes in a row cost one */
+    /** @param pending whether a reconciliation is queued, so that consecutive metadata changes share one */
     private record Entry(
             MirrorSpec spec, OpenRequests requests, MirrorLoop loop, Mirror mirror, AtomicBoolean pending) {
         void reconcileSoon() {
@@ -146,7 +146,7 @@ public final class RunningMirrors implements MirrorEngine {
         }
     }
 
-    /** Settings that hold for all mirrors; they may change at any time. Those that only a start can change stay as they are. */
+    /** Applies the dynamic settings to all mirrors. Static settings are unchanged. */
     public synchronized void configure(EngineOptions wanted) {
         EngineOptions now = options.with(wanted);
         if (closed || now.equals(options)) {
@@ -158,11 +158,11 @@ public final class RunningMirrors implements MirrorEngine {
     }
 
     private static boolean sameMirror(MirrorSpec before, MirrorSpec after) {
-        // pinning is our own doing; with another pin it is another mirror of that name
+        // A different pinned id means that the mirror was deleted and recreated.
         return before.sourceClusterId() == null || Objects.equals(before.sourceClusterId(), after.sourceClusterId());
     }
 
-    /** The mirror goes on with what it has; the others learn nothing of it. */
+    /** Reconfigures the mirror without restarting it. */
     private Entry reconfigure(Entry running, MirrorSpec spec) {
         if (running.spec().equals(spec)) {
             return running;
@@ -231,7 +231,7 @@ public final class RunningMirrors implements MirrorEngine {
         loop.post(mirror::begin);
     }
 
-    /** Does not wait: what is still on its way is fenced by the log end it expects. */
+    /** Does not wait for appends in flight, which are fenced by their expected log end offset. */
     private CompletableFuture<Void> end(Entry entry) {
         mirrors.remove(entry.spec().name(), entry);
         CompletableFuture<Void> done = new CompletableFuture<>();
@@ -245,80 +245,80 @@ public final class RunningMirrors implements MirrorEngine {
     }
 
     private interface Command {
-        void run(MirrorCommands commands, CompletableFuture<List<TopicResult>> answer);
+        void run(MirrorCommands commands, CompletableFuture<List<TopicResult>> response);
     }
 
     private CompletionStage<List<TopicResult>> command(String name, Command command) {
-        return onLoop(name, (entry, answer) -> command.run(entry.mirror().commands(), answer));
+        return onLoop(name, (entry, response) -> command.run(entry.mirror().commands(), response));
     }
 
     private <T> CompletionStage<T> onLoop(String name, BiConsumer<Entry, CompletableFuture<T>> work) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
+        CompletableFuture<T> response = new CompletableFuture<>();
         Entry entry = mirrors.get(name);
         if (entry == null) {
-            answer.completeExceptionally(
+            response.completeExceptionally(
                     new Refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror \"" + name + "\"."));
-            return answer;
+            return response;
         }
         if (!journal.loaded().toCompletableFuture().isDone()) {
-            answer.completeExceptionally(new Refused(
+            response.completeExceptionally(new Refused(
                     Errors.COORDINATOR_LOAD_IN_PROGRESS.code(), "Mirror states are still loading; retry the request."));
-            return answer;
+            return response;
         }
-        entry.requests().add(answer);
+        entry.requests().add(response);
         entry.loop().post(() -> {
             try {
-                work.accept(entry, answer);
+                work.accept(entry, response);
             } catch (Refused e) {
-                answer.completeExceptionally(e);
+                response.completeExceptionally(e);
             } catch (RuntimeException e) {
-                answer.completeExceptionally(
+                response.completeExceptionally(
                         new Refused(Errors.UNKNOWN_SERVER_ERROR.code(), "the mirror engine failed: " + e));
                 throw e; // the loop logs it
             }
         });
-        return answer;
+        return response;
     }
 
     @Override
     public CompletionStage<List<TopicResult>> start(
             String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
-        return command(mirror, (commands, answer) -> commands.start(topics, exclude, permits, answer));
+        return command(mirror, (commands, response) -> commands.start(topics, exclude, permits, response));
     }
 
     @Override
     public CompletionStage<List<TopicResult>> pause(String mirror, List<String> topics, List<String> exclude) {
-        return command(mirror, (commands, answer) -> commands.pause(topics, exclude, answer));
+        return command(mirror, (commands, response) -> commands.pause(topics, exclude, response));
     }
 
     @Override
     public CompletionStage<List<TopicResult>> resume(String mirror, List<String> topics, List<String> exclude) {
-        return command(mirror, (commands, answer) -> commands.resume(topics, exclude, answer));
+        return command(mirror, (commands, response) -> commands.resume(topics, exclude, response));
     }
 
     @Override
     public CompletionStage<List<TopicResult>> stop(
             String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
-        return command(mirror, (commands, answer) -> commands.stop(topics, exclude, permits, answer));
+        return command(mirror, (commands, response) -> commands.stop(topics, exclude, permits, response));
     }
 
     @Override
     public CompletionStage<MirrorResponse> stop(String mirror, StopRequest request) {
         List<String> warnings = new ArrayList<>();
-        return command(mirror, (commands, answer) -> commands.stop(request, warnings, answer))
+        return command(mirror, (commands, response) -> commands.stop(request, warnings, response))
                 .thenApply(results -> new MirrorResponse((short) 0, null, results, warnings));
     }
 
     @Override
     public CompletionStage<List<TopicResult>> recover(
             String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
-        return command(mirror, (commands, answer) -> commands.recover(topics, exclude, permits, answer));
+        return command(mirror, (commands, response) -> commands.recover(topics, exclude, permits, response));
     }
 
     @Override
     public CompletionStage<MirrorDescription> describe(String mirror, boolean withPartitions) {
         return onLoop(
-                mirror, (entry, answer) -> entry.mirror().coordinator().describe(withPartitions, answer::complete));
+                mirror, (entry, response) -> entry.mirror().coordinator().describe(withPartitions, response::complete));
     }
 
     @Override

@@ -16,18 +16,18 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Compares single batches of a local log with what the source's leader has at their offsets, a few at a time. Loop only. */
+/** Compares single destination batches with the source leader's batches at the same offsets, with bounded concurrency. Used on the mirror's loop only. */
 public final class BatchProbe {
     private static final int AT_ONCE = 64;
-    /** A hole counts only when it is shown again: a base offset that was damaged on the way looks the same, and no checksum covers it. */
-    private static final int LOOKS = 2;
+    /** A hole must be seen twice: a base offset corrupted in transit looks the same, and no checksum covers it. */
+    private static final int ATTEMPTS_MAX = 2;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final Deque<Runnable> waiting = new ArrayDeque<>();
     private int running;
 
-    /** How it ended. */
+    /** The result of a comparison. */
     public sealed interface Outcome {
         /** The batch [base, next) was compared. */
         record Compared(long base, long next, Verdict verdict) implements Outcome {}
@@ -42,8 +42,8 @@ public final class BatchProbe {
         /** No batch lies below the offset. */
         record None() implements Outcome {}
 
-        /** Ask again when the leader is known. */
-        record NoAnswer(String text) implements Outcome {}
+        /** A retriable failure: refresh the metadata and compare again. */
+        record Unavailable(String text) implements Outcome {}
     }
 
     public BatchProbe(MirrorContext mirror, SourceCluster source) {
@@ -51,7 +51,7 @@ public final class BatchProbe {
         this.source = source;
     }
 
-    /** The last batch that lies wholly below the offset; {@code then} runs once, in a later turn. */
+    /** Compares the last batch that ends at or below the offset. {@code then} runs once, in a later task. */
     public void compare(MirrorPartition id, long below, Consumer<Outcome> then) {
         waiting.add(() -> read(id, below, outcome -> {
             running--;
@@ -71,15 +71,16 @@ public final class BatchProbe {
     private void read(MirrorPartition id, long below, Consumer<Outcome> then) {
         mirror.onLoop(
                 mirror.local().lastBatch(id, below),
-                found -> found.ifPresentOrElse(ours -> ask(id, ours, 1, then), () -> then.accept(new Outcome.None())),
+                found -> found.ifPresentOrElse(
+                        destination -> request(id, destination, 1, then), () -> then.accept(new Outcome.None())),
                 failure -> then.accept(
-                        new Outcome.NoAnswer("the destination log cannot be read: " + Texts.reason(failure))));
+                        new Outcome.Unavailable("the destination log cannot be read: " + Texts.reason(failure))));
     }
 
-    private void ask(MirrorPartition id, ByteBuffer ours, int look, Consumer<Outcome> then) {
-        long base = BatchHeader.baseOffset(ours, ours.position());
-        long next = BatchHeader.lastOffset(ours, ours.position()) + 1;
-        Consumer<String> failed = reason -> then.accept(new Outcome.NoAnswer(reason));
+    private void request(MirrorPartition id, ByteBuffer destination, int attempt, Consumer<Outcome> then) {
+        long base = BatchHeader.baseOffset(destination, destination.position());
+        long next = BatchHeader.lastOffset(destination, destination.position()) + 1;
+        Consumer<String> failed = reason -> then.accept(new Outcome.Unavailable(reason));
         Consumer<PartitionData> beyond = data -> then.accept(new Outcome.Beyond(base, next, isOutOfRange(data)));
         Consumer<PartitionData> compare = data -> {
             ByteBuffer batches = RecordSlices.of(data);
@@ -90,20 +91,20 @@ public final class BatchProbe {
                 then.accept(new Outcome.Compared(base, next, Verdict.UNKNOWN));
             } else if (!batches.hasRemaining()) {
                 // A log that ends at this offset looks like a lagging high watermark. The next offset tells them apart.
-                source.probes().read(id, next, ours.remaining(), beyond, failed);
+                source.probes().read(id, next, destination.remaining(), beyond, failed);
             } else if (walk.batches() == 0) {
                 failed.accept("invalid data from the source: "
                         + (walk.fault() == null ? "an incomplete batch" : walk.fault()));
             } else {
-                Verdict verdict = SameRecords.judge(ours, batches.slice(batches.position(), walk.validBytes()));
-                if (verdict == Verdict.UNKNOWN && look < LOOKS) {
-                    ask(id, ours, look + 1, then);
+                Verdict verdict = SameRecords.judge(destination, batches.slice(batches.position(), walk.validBytes()));
+                if (verdict == Verdict.UNKNOWN && attempt < ATTEMPTS_MAX) {
+                    request(id, destination, attempt + 1, then);
                 } else {
                     then.accept(new Outcome.Compared(base, next, verdict));
                 }
             }
         };
-        source.probes().read(id, next - 1, ours.remaining(), compare, failed);
+        source.probes().read(id, next - 1, destination.remaining(), compare, failed);
     }
 
     private static boolean isOutOfRange(PartitionData data) {

@@ -24,8 +24,8 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Asks source leaders where their logs start and where an epoch ends, many partitions per request: what is asked within one turn of
- * the loop goes out together.
+ * Looks up log start offsets (ListOffsets) and epoch end offsets (OffsetForLeaderEpoch) on the source. Lookups from one task are batched by leader. Used
+ * on the mirror's loop only.
  */
 public final class OffsetLookup {
     private static final int PARTITIONS_PER_REQUEST = 500;
@@ -33,20 +33,20 @@ public final class OffsetLookup {
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final List<Question> asked = new ArrayList<>();
+    private final List<Request> requested = new ArrayList<>();
     private boolean flushing;
 
     /**
-     * @param lastEpoch epoch to ask the end of, -1 to ask for the log start only
+     * @param lastEpoch the epoch whose end offset is wanted, or -1 for the log start offset only
      * @param then runs once on the loop
      */
-    public record Question(String topic, int partition, int lastEpoch, Consumer<Answer> then) {}
+    public record Request(String topic, int partition, int lastEpoch, Consumer<Response> then) {}
 
     /**
-     * @param error null when both answers came
-     * @param epochEnd null when it was not requested, or the source does not serve OffsetForLeaderEpoch to this client
+     * @param error null on success
+     * @param epochEnd null if it was not requested, or the source does not serve OffsetForLeaderEpoch to this client
      */
-    public record Answer(Errors error, String text, long sourceStart, EpochAnswer epochEnd) {
+    public record Response(Errors error, String text, long sourceStart, EpochAnswer epochEnd) {
         public boolean ok() {
             return error == null;
         }
@@ -58,7 +58,7 @@ public final class OffsetLookup {
                     : Failure.retryable("alignment: " + text);
         }
 
-        /** Refused for what it is, not for who leads it or whether the source answers. */
+        /** Whether the error would persist after a metadata refresh or a reconnect. */
         public boolean refused() {
             return error == Errors.TOPIC_AUTHORIZATION_FAILED
                     || error == Errors.UNSUPPORTED_VERSION
@@ -71,8 +71,8 @@ public final class OffsetLookup {
         this.source = source;
     }
 
-    public void ask(Question question) {
-        asked.add(question);
+    public void request(Request request) {
+        requested.add(request);
         if (!flushing) {
             flushing = true;
             mirror.executor().post(this::flush);
@@ -81,29 +81,29 @@ public final class OffsetLookup {
 
     private void flush() {
         flushing = false;
-        Map<Integer, List<Question>> byNode = new HashMap<>();
-        for (Question q : asked) {
+        Map<Integer, List<Request>> byNode = new HashMap<>();
+        for (Request q : requested) {
             byNode.computeIfAbsent(source.leader(q.topic(), q.partition()).node(), n -> new ArrayList<>())
                     .add(q);
         }
-        asked.clear();
-        for (Map.Entry<Integer, List<Question>> e : byNode.entrySet()) {
-            List<Question> all = e.getValue();
+        requested.clear();
+        for (Map.Entry<Integer, List<Request>> e : byNode.entrySet()) {
+            List<Request> all = e.getValue();
             for (int from = 0; from < all.size(); from += PARTITIONS_PER_REQUEST) {
-                List<Question> some = all.subList(from, Math.min(all.size(), from + PARTITIONS_PER_REQUEST));
+                List<Request> some = all.subList(from, Math.min(all.size(), from + PARTITIONS_PER_REQUEST));
                 if (e.getKey() < 0) {
                     some.forEach(q -> q.then()
                             .accept(failed(Errors.LEADER_NOT_AVAILABLE, "the partition has no leader on the source")));
                 } else {
-                    askStarts(e.getKey(), some);
+                    requestStarts(e.getKey(), some);
                 }
             }
         }
     }
 
-    private void askStarts(int node, List<Question> questions) {
+    private void requestStarts(int node, List<Request> lookups) {
         Map<String, ListOffsetsTopic> topics = new HashMap<>();
-        for (Question q : questions) {
+        for (Request q : lookups) {
             topics.computeIfAbsent(q.topic(), name -> new ListOffsetsTopic().setName(name))
                     .partitions()
                     .add(new ListOffsetsPartition()
@@ -116,39 +116,39 @@ public final class OffsetLookup {
         source.send(
                 node,
                 request,
-                reply -> onStarts(node, questions, reply),
-                failure -> failAll(questions, Texts.reason(failure)));
+                reply -> onStarts(node, lookups, reply),
+                failure -> failAll(lookups, Texts.reason(failure)));
     }
 
-    private void onStarts(int node, List<Question> questions, Reply reply) {
-        Map<String, Map<Integer, ListOffsetsResponseData.ListOffsetsPartitionResponse>> answers = new HashMap<>();
+    private void onStarts(int node, List<Request> lookups, Reply reply) {
+        Map<String, Map<Integer, ListOffsetsResponseData.ListOffsetsPartitionResponse>> responses = new HashMap<>();
         try (reply) {
             ListOffsetsResponseData body = (ListOffsetsResponseData) reply.body();
-            body.topics()
-                    .forEach(t -> t.partitions().forEach(p -> answers.computeIfAbsent(t.name(), n -> new HashMap<>())
-                            .put(p.partitionIndex(), p)));
+            body.topics().forEach(t -> t.partitions().forEach(p -> responses
+                    .computeIfAbsent(t.name(), n -> new HashMap<>())
+                    .put(p.partitionIndex(), p)));
         }
-        Map<Question, Long> starts = new HashMap<>();
-        List<Question> withEpoch = new ArrayList<>();
-        for (Question q : questions) {
-            var answer = answers.getOrDefault(q.topic(), Map.of()).get(q.partition());
-            if (answer == null || answer.errorCode() != 0) {
-                q.then().accept(failed(code(answer, a -> a.errorCode()), "ListOffsets"));
+        Map<Request, Long> starts = new HashMap<>();
+        List<Request> withEpoch = new ArrayList<>();
+        for (Request q : lookups) {
+            var response = responses.getOrDefault(q.topic(), Map.of()).get(q.partition());
+            if (response == null || response.errorCode() != 0) {
+                q.then().accept(failed(code(response, a -> a.errorCode()), "ListOffsets"));
             } else if (q.lastEpoch() < 0) {
-                q.then().accept(new Answer(null, null, answer.offset(), null));
+                q.then().accept(new Response(null, null, response.offset(), null));
             } else {
-                starts.put(q, answer.offset());
+                starts.put(q, response.offset());
                 withEpoch.add(q);
             }
         }
         if (!withEpoch.isEmpty()) {
-            askEpochs(node, withEpoch, starts);
+            requestEpochs(node, withEpoch, starts);
         }
     }
 
-    private void askEpochs(int node, List<Question> questions, Map<Question, Long> starts) {
+    private void requestEpochs(int node, List<Request> lookups, Map<Request, Long> starts) {
         OffsetForLeaderTopicCollection topics = new OffsetForLeaderTopicCollection();
-        for (Question q : questions) {
+        for (Request q : lookups) {
             OffsetForLeaderTopic topic = topics.find(q.topic());
             if (topic == null) {
                 topic = new OffsetForLeaderTopic().setTopic(q.topic());
@@ -163,48 +163,48 @@ public final class OffsetLookup {
         source.send(
                 node,
                 new OffsetForLeaderEpochRequestData().setReplicaId(-1).setTopics(topics),
-                reply -> onEpochs(questions, starts, reply),
+                reply -> onEpochs(lookups, starts, reply),
                 failure -> {
                     if (failure instanceof UnsupportedApi) {
-                        questions.forEach(q -> q.then().accept(new Answer(null, null, starts.get(q), null)));
+                        lookups.forEach(q -> q.then().accept(new Response(null, null, starts.get(q), null)));
                     } else {
-                        failAll(questions, Texts.reason(failure));
+                        failAll(lookups, Texts.reason(failure));
                     }
                 });
     }
 
-    private void onEpochs(List<Question> questions, Map<Question, Long> starts, Reply reply) {
-        Map<String, Map<Integer, OffsetForLeaderEpochResponseData.EpochEndOffset>> answers = new HashMap<>();
+    private void onEpochs(List<Request> lookups, Map<Request, Long> starts, Reply reply) {
+        Map<String, Map<Integer, OffsetForLeaderEpochResponseData.EpochEndOffset>> responses = new HashMap<>();
         try (reply) {
             OffsetForLeaderEpochResponseData body = (OffsetForLeaderEpochResponseData) reply.body();
-            body.topics()
-                    .forEach(t -> t.partitions().forEach(p -> answers.computeIfAbsent(t.topic(), n -> new HashMap<>())
-                            .put(p.partition(), p)));
+            body.topics().forEach(t -> t.partitions().forEach(p -> responses
+                    .computeIfAbsent(t.topic(), n -> new HashMap<>())
+                    .put(p.partition(), p)));
         }
-        for (Question q : questions) {
-            var answer = answers.getOrDefault(q.topic(), Map.of()).get(q.partition());
-            Errors error = code(answer, a -> a.errorCode());
+        for (Request q : lookups) {
+            var response = responses.getOrDefault(q.topic(), Map.of()).get(q.partition());
+            Errors error = code(response, a -> a.errorCode());
             if (error == Errors.CLUSTER_AUTHORIZATION_FAILED || error == Errors.UNSUPPORTED_VERSION) {
-                q.then().accept(new Answer(null, null, starts.get(q), null));
+                q.then().accept(new Response(null, null, starts.get(q), null));
             } else if (error != Errors.NONE) {
                 q.then().accept(failed(error, "OffsetForLeaderEpoch"));
             } else {
-                EpochAnswer end = new EpochAnswer(answer.leaderEpoch(), answer.endOffset());
-                q.then().accept(new Answer(null, null, starts.get(q), end));
+                EpochAnswer end = new EpochAnswer(response.leaderEpoch(), response.endOffset());
+                q.then().accept(new Response(null, null, starts.get(q), end));
             }
         }
     }
 
-    private static <T> Errors code(T answer, ToIntFunction<T> errorCode) {
-        return answer == null ? Errors.UNKNOWN_SERVER_ERROR : Errors.forCode((short) errorCode.applyAsInt(answer));
+    private static <T> Errors code(T response, ToIntFunction<T> errorCode) {
+        return response == null ? Errors.UNKNOWN_SERVER_ERROR : Errors.forCode((short) errorCode.applyAsInt(response));
     }
 
-    private static Answer failed(Errors error, String what) {
-        return new Answer(error, what + ": " + error.name(), -1, null);
+    private static Response failed(Errors error, String what) {
+        return new Response(error, what + ": " + error.name(), -1, null);
     }
 
-    private static void failAll(List<Question> questions, String text) {
-        Answer answer = new Answer(Errors.NETWORK_EXCEPTION, text, -1, null);
-        questions.forEach(q -> q.then().accept(answer));
+    private static void failAll(List<Request> lookups, String text) {
+        Response response = new Response(Errors.NETWORK_EXCEPTION, text, -1, null);
+        lookups.forEach(q -> q.then().accept(response));
     }
 }

@@ -33,16 +33,16 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The far side of one mirror: its pinned cluster id, who leads what, and whether it answers. Used on the mirror's loop only. */
+/** A mirror's source: its pinned cluster id, its partition leaders, and whether it is reachable. Used on the mirror's loop only. */
 public final class SourceCluster {
     private static final Logger LOG = LoggerFactory.getLogger(SourceCluster.class);
-    private static final long FALLEN_MS = 30_000;
+    private static final long REGRESSION_MS = 30_000;
     /** The last Fetch version in which a leader cannot redirect a consumer to a follower (KIP-392). */
     private static final int LEADER_ONLY_FETCH = 10;
 
     private final MirrorContext mirror;
     private ClusterClient client;
-    private final Consumer<String> onForeign;
+    private final Consumer<String> onWrongCluster;
     private final Map<String, Topic> topics = new HashMap<>();
 
     private final SourceFaults faults = new SourceFaults();
@@ -54,57 +54,57 @@ public final class SourceCluster {
     private boolean reliableEpochs = true;
     private boolean redirects;
     private String pinned;
-    private String foreign;
+    private String wrongClusterId;
     private long unreachableSinceMs = -1;
     private String unreachableWhy;
-    /** Who answers at the address is the cluster that this mirror runs in. */
+    /** Whether the source's address leads to the destination cluster. */
     private boolean itself;
 
-    private long answeredAtMs = -1;
+    private long respondedAtMs = -1;
 
-    /** Who leads a partition; node -1 when nobody is known to, epoch -1 when unknown. */
+    /** A partition's leader and leader epoch; each is -1 if unknown. */
     public record Leader(int node, int epoch) {
         static final Leader NONE = new Leader(-1, -1);
     }
 
     private record Topic(Uuid id, Map<Integer, Leader> leaders) {}
 
-    /** A lower epoch than the known one, and since when nobody has told the known one. */
-    private record Fallen(Leader told, long sinceMs) {}
+    /** A leader epoch below the known one, and since when metadata has reported only lower ones. */
+    private record EpochRegression(Leader reported, long sinceMs) {}
 
-    private final Map<String, Map<Integer, Fallen>> fallen = new HashMap<>();
+    private final Map<String, Map<Integer, EpochRegression>> epochRegression = new HashMap<>();
 
     /** @param onForeign runs once, with the id, when the source turns out to be another cluster than the pinned one */
-    public SourceCluster(MirrorContext mirror, ClusterClient client, String pinned, Consumer<String> onForeign) {
+    public SourceCluster(MirrorContext mirror, ClusterClient client, String pinned, Consumer<String> onWrongCluster) {
         this.mirror = mirror;
         this.client = client;
         this.pinned = pinned != null ? pinned : mirror.config().expectedClusterId();
         this.probes = new ProbeQueue(mirror, this);
         this.offsets = new OffsetLookup(mirror, this);
         this.mirrors = new SourceMirrors(mirror, this);
-        this.onForeign = onForeign;
+        this.onWrongCluster = onWrongCluster;
     }
 
     /**
-     * Reaches the source by another client from now on. What the old one was asked for fails and is asked again, as when connections break.
+     * Replaces the client. Requests in flight fail and are retried, as after a disconnect.
      *
-     * @param expected cluster id to pin when nothing is pinned by contact yet, or null
+     * @param expected the cluster id to pin, or null
      */
     public void reconnect(ClusterClient fresh, String expected) {
         ClusterClient old = client;
         client = fresh;
         faults.forgetBrokers();
-        foreign = null;
+        wrongClusterId = null;
         if (expected != null) {
             pinned = expected;
         }
         old.close();
     }
 
-    /** Topics by name, null for all. Exactly one of the consumers runs, on the loop; {@code ok} not before the cluster id is pinned and is the right one. */
+    /** Requests the named topics, or all for null. Exactly one consumer runs, on the loop; {@code ok} only after the cluster id is pinned and verified. */
     public void metadata(Collection<String> names, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
         ClusterClient used = client;
-        mirror.onLoop(used.metadata(names), answer -> accept(answer, ok, failed), failure -> {
+        mirror.onLoop(used.metadata(names), metadata -> accept(metadata, ok, failed), failure -> {
             if (used != client) {
                 metadata(names, ok, failed);
                 return;
@@ -191,8 +191,8 @@ public final class SourceCluster {
                 });
     }
 
-    private void accept(ClusterMetadata answer, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
-        String id = answer.clusterId();
+    private void accept(ClusterMetadata metadata, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
+        String id = metadata.clusterId();
         if (id != null && id.equals(mirror.cluster().clusterId())) {
             if (!itself) {
                 LOG.atError().addKeyValue("mirror", mirror.name()).log(itselfText());
@@ -203,7 +203,7 @@ public final class SourceCluster {
         }
         reachable();
         if (id != null && pinned == null) {
-            // pinned before anything else is believed
+            // The id must be durable before the response is used.
             mirror.onLoop(
                     mirror.cluster().pinSource(mirror.name(), id),
                     done -> {
@@ -212,18 +212,18 @@ public final class SourceCluster {
                                 .addKeyValue("mirror", mirror.name())
                                 .addKeyValue("sourceClusterId", id)
                                 .log("Pinned the source cluster");
-                        accept(answer, ok, failed);
+                        accept(metadata, ok, failed);
                     },
                     failed);
             return;
         }
         if (!trusted(id)) {
-            failed.accept(new IllegalStateException(foreignText()));
+            failed.accept(new IllegalStateException(wrongClusterText()));
             return;
         }
-        reliableEpochs = answer.reliableEpochs();
-        answer.topics().values().forEach(this::learn);
-        ok.accept(answer);
+        reliableEpochs = metadata.reliableEpochs();
+        metadata.topics().values().forEach(this::learn);
+        ok.accept(metadata);
     }
 
     private void learn(ClusterMetadata.Topic topic) {
@@ -236,16 +236,17 @@ public final class SourceCluster {
         Map<Integer, Leader> leaders = new HashMap<>();
         for (PartitionInfo info : topic.partitions()) {
             Leader known = same ? before.leaders().get(info.partition()) : null;
-            Leader told = new Leader(info.leader(), info.leaderEpoch());
-            // a broker whose metadata lags tells lower epochs: ignored
-            boolean lags = known != null && told.epoch() >= 0 && told.epoch() < known.epoch();
-            leaders.put(info.partition(), lags ? known : told);
-            Map<Integer, Fallen> lower = fallen.computeIfAbsent(topic.name(), name -> new HashMap<>());
+            Leader reported = new Leader(info.leader(), info.leaderEpoch());
+            // Lower epochs come from a broker with stale metadata, and are ignored.
+            boolean lags = known != null && reported.epoch() >= 0 && reported.epoch() < known.epoch();
+            leaders.put(info.partition(), lags ? known : reported);
+            Map<Integer, EpochRegression> lower =
+                    epochRegression.computeIfAbsent(topic.name(), name -> new HashMap<>());
             if (lags) {
                 lower.merge(
                         info.partition(),
-                        new Fallen(told, mirror.executor().elapsedMs()),
-                        (first, now) -> new Fallen(now.told(), first.sinceMs()));
+                        new EpochRegression(reported, mirror.executor().elapsedMs()),
+                        (first, now) -> new EpochRegression(now.reported(), first.sinceMs()));
             } else {
                 lower.remove(info.partition());
             }
@@ -253,36 +254,36 @@ public final class SourceCluster {
         topics.put(topic.name(), new Topic(topic.topicId(), leaders));
     }
 
-    /** Checks the cluster id that a connection told; null (not told) passes. */
+    /** Checks a reported cluster id against the pinned one. Null passes. */
     public boolean trusted(String clusterId) {
-        if (foreign != null) {
+        if (wrongClusterId != null) {
             return false;
         }
         if (clusterId == null || pinned == null || clusterId.equals(pinned)) {
             return true;
         }
-        foreign = clusterId;
+        wrongClusterId = clusterId;
         LOG.atError()
                 .addKeyValue("mirror", mirror.name())
                 .addKeyValue("pinned", pinned)
                 .addKeyValue("found", clusterId)
                 .log("The source cluster ID does not match the pinned ID; mirroring is halted");
-        onForeign.accept(clusterId);
+        onWrongCluster.accept(clusterId);
         return false;
     }
 
-    /** Another cluster was found at the address: whether it is still there. */
-    public void lookAgain(Runnable gone, Consumer<Throwable> failed) {
-        foreign = null;
-        metadata(List.of(), answer -> gone.run(), failed);
+    /** Repeats the cluster id check after it has failed. */
+    public void recheckClusterId(Runnable gone, Consumer<Throwable> failed) {
+        wrongClusterId = null;
+        metadata(List.of(), metadata -> gone.run(), failed);
     }
 
-    public boolean isForeign() {
-        return foreign != null;
+    public boolean isWrongCluster() {
+        return wrongClusterId != null;
     }
 
-    public String foreignText() {
-        return "the source cluster id is " + foreign + ", but this mirror is pinned to " + pinned;
+    public String wrongClusterText() {
+        return "the source cluster id is " + wrongClusterId + ", but this mirror is pinned to " + pinned;
     }
 
     public String pinned() {
@@ -341,14 +342,14 @@ public final class SourceCluster {
 
     /** Time since the last response of any broker, or {@link Long#MAX_VALUE} before the first. */
     public long silentMs() {
-        return answeredAtMs < 0 ? Long.MAX_VALUE : mirror.executor().elapsedMs() - answeredAtMs;
+        return respondedAtMs < 0 ? Long.MAX_VALUE : mirror.executor().elapsedMs() - respondedAtMs;
     }
 
     public boolean knows(String topic) {
         return topics.containsKey(topic);
     }
 
-    /** Whether the topic of that name is still the one it was, as far as its id tells. */
+    /** False if the topic id shows that the topic was recreated. */
     public boolean same(SourceKey partition) {
         Uuid now = topicId(partition.topic());
         return now.equals(Uuid.ZERO_UUID)
@@ -361,7 +362,7 @@ public final class SourceCluster {
         return known == null ? Uuid.ZERO_UUID : known.id();
     }
 
-    /** Brokers that lead what another one was asked for, so that they are found at once. */
+    /** Adds the addresses of new leaders from a fetch response (KIP-951). */
     public void learn(Collection<NodeEndpoint> endpoints) {
         if (!endpoints.isEmpty()) {
             client.learn(endpoints.stream()
@@ -371,23 +372,23 @@ public final class SourceCluster {
     }
 
     /**
-     * Empty, or a sentence when every answer has told a lower leader epoch for so long that it is no lagging broker; it is believed from then on.
-     * Ask only of a partition that its leader does not serve.
+     * Returns an error if a lower leader epoch has persisted too long to be stale metadata, and accepts that epoch. Call this only for a partition that its
+     * leader does not serve.
      */
-    public Optional<String> fallen(String topic, int partition) {
-        Fallen lower = fallen.getOrDefault(topic, Map.of()).get(partition);
-        if (lower == null || mirror.executor().elapsedMs() - lower.sinceMs() < FALLEN_MS) {
+    public Optional<String> epochRegression(String topic, int partition) {
+        EpochRegression lower = epochRegression.getOrDefault(topic, Map.of()).get(partition);
+        if (lower == null || mirror.executor().elapsedMs() - lower.sinceMs() < REGRESSION_MS) {
             return Optional.empty();
         }
         int before = leader(topic, partition).epoch();
-        topics.get(topic).leaders().put(partition, lower.told());
-        fallen.get(topic).remove(partition);
+        topics.get(topic).leaders().put(partition, lower.reported());
+        epochRegression.get(topic).remove(partition);
         return Optional.of("the source leader epoch decreased from " + before + " to "
-                + lower.told().epoch() + ", which can happen after a restore from backup; mirroring is halted. Use "
+                + lower.reported().epoch() + ", which can happen after a restore from backup; mirroring is halted. Use "
                 + "--recover to compare the logs by their current epochs");
     }
 
-    /** A broker said who leads now; false when that is no news. */
+    /** Applies the current leader from a fetch response. Returns false if it is not newer or cannot be used. */
     public boolean hint(String topic, int partition, int node, int epoch) {
         Topic known = topics.get(topic);
         Leader now = leader(topic, partition);
@@ -395,7 +396,7 @@ public final class SourceCluster {
             return false;
         }
         if (!client.knows(node)) {
-            return false; // metadata must be asked for its address
+            return false; // its address requires a metadata request
         }
         known.leaders().put(partition, new Leader(node, epoch));
         return true;
@@ -420,7 +421,7 @@ public final class SourceCluster {
     /** Brokers that the last metadata named. */
     Collection<Node> nodes() {
         ClusterMetadata last = client.lastMetadata();
-        return last == null || isForeign()
+        return last == null || isWrongCluster()
                 ? List.of()
                 : List.copyOf(last.nodes().values());
     }
@@ -431,7 +432,7 @@ public final class SourceCluster {
 
     public void reachable() {
         itself = false;
-        answeredAtMs = mirror.executor().elapsedMs();
+        respondedAtMs = mirror.executor().elapsedMs();
         if (unreachableSinceMs >= 0) {
             LOG.atInfo().addKeyValue("mirror", mirror.name()).log("The connection to the source is restored");
             faults.forgetBrokers();
@@ -462,10 +463,10 @@ public final class SourceCluster {
         return unreachableSinceMs < 0 && !itself;
     }
 
-    /** A sentence for the operator. */
+    /** The connection status for describe. */
     public String status() {
-        if (foreign != null) {
-            return foreignText();
+        if (wrongClusterId != null) {
+            return wrongClusterText();
         }
         if (itself) {
             return itselfText();
@@ -474,7 +475,7 @@ public final class SourceCluster {
             return "no connection to the source since " + Instant.ofEpochMilli(unreachableSinceMs) + ": "
                     + unreachableWhy;
         }
-        if (answeredAtMs < 0) {
+        if (respondedAtMs < 0) {
             return "connecting";
         }
         List<String> notes = new ArrayList<>(List.of("connected"));

@@ -29,33 +29,33 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What the source itself mirrors and mirrored: where its topics come from, and where its mirrors from this cluster ended. A source that
- * does not serve DescribeClusterMirrors has no mirrors. What is asked within one turn of the loop goes out together. Loop only.
+ * Reads the source's own mirrors: the origins of its topics, and where its mirrors from this cluster stopped. A source without DescribeClusterMirrors
+ * has none. Lookups from one task are batched. Used on the mirror's loop only.
  */
 public final class SourceMirrors {
     private static final int TOPICS_PER_REQUEST = 500;
-    /** A connection that ends with the request in flight says nothing of the source. */
+    /** A request is retried, because a disconnect does not prove that the source has no mirrors. */
     private static final int ATTEMPTS = 3;
 
     private static final long RETRY_MS = 100;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final List<Asked> asked = new ArrayList<>();
+    private final List<Pending> requested = new ArrayList<>();
     private boolean flushing;
-    /** By topic, as the source told last. */
+    /** By topic, from the last response. */
     private Map<String, View> views = Map.of();
 
-    private record Asked(Set<Uuid> topicIds, Consumer<Answer> then) {}
+    private record Pending(Set<Uuid> topicIds, Consumer<Response> then) {}
 
     private record Key(Uuid topicId, int partition) {}
 
     /**
-     * @param failure null, or why the source told nothing: it may have mirrors or not
-     * @param hasMirrors false when the source is no cluster that can have mirrors
-     * @param topics what is in a mirror at the source, by name
+     * @param failure why the request failed, or null
+     * @param hasMirrors false if the source does not support mirrors
+     * @param topics the source's mirror topics, by name
      */
-    public record Answer(
+    public record Response(
             String failure,
             boolean hasMirrors,
             Map<Key, LastPosition> positions,
@@ -65,14 +65,14 @@ public final class SourceMirrors {
             return failure == null;
         }
 
-        /** What the source remembers: where its mirror of this partition from this cluster was stopped, and its cuts. */
+        /** Where the source's mirror of this partition from this cluster stopped, and the source's truncations. */
         public Memory memory(Uuid topicId, int partition) {
             Key key = new Key(topicId, partition);
             return new Memory(Optional.ofNullable(positions.get(key)), cuts.getOrDefault(key, Cuts.NONE));
         }
 
-        private static Answer failed(String why) {
-            return new Answer(why, true, Map.of(), Map.of(), Map.of());
+        private static Response failed(String why) {
+            return new Response(why, true, Map.of(), Map.of(), Map.of());
         }
     }
 
@@ -81,9 +81,9 @@ public final class SourceMirrors {
         this.source = source;
     }
 
-    /** {@code then} runs once, in a later turn; {@link #loop} speaks of what this answer told by then. */
-    public void positions(List<Uuid> topicIds, Consumer<Answer> then) {
-        asked.add(new Asked(Set.copyOf(topicIds), then));
+    /** {@code then} runs once, in a later task, when {@link #loop} already reflects the response. */
+    public void positions(List<Uuid> topicIds, Consumer<Response> then) {
+        requested.add(new Pending(Set.copyOf(topicIds), then));
         if (!flushing) {
             flushing = true;
             mirror.executor().post(this::flush);
@@ -91,16 +91,16 @@ public final class SourceMirrors {
     }
 
     /** As {@link #positions}, without positions. */
-    public void paths(Consumer<Answer> then) {
+    public void paths(Consumer<Response> then) {
         positions(List.of(), then);
     }
 
-    /** A loop that mirroring this topic would be part of, by the newest answer. */
+    /** The mirror loop that this topic would close, according to the last response. */
     public Optional<Failure> loop(String topic) {
         return LoopRules.judge(topic, mirror.cluster().clusterId(), source.pinned(), views.get(topic));
     }
 
-    /** Where records of this topic come from, by the newest answer; empty before the source is known. */
+    /** The clusters that the topic's records pass through, according to the last response; empty before the source is pinned. */
     public List<String> path(String topic) {
         String from = source.pinned();
         return from == null ? List.of() : LoopRules.path(mirror.cluster().clusterId(), from, views.get(topic));
@@ -108,11 +108,11 @@ public final class SourceMirrors {
 
     private void flush() {
         flushing = false;
-        List<Asked> all = List.copyOf(asked);
-        asked.clear();
-        List<Asked> some = new ArrayList<>();
+        List<Pending> all = List.copyOf(requested);
+        requested.clear();
+        List<Pending> some = new ArrayList<>();
         Set<Uuid> ids = new HashSet<>();
-        for (Asked one : all) {
+        for (Pending one : all) {
             if (!some.isEmpty() && ids.size() + one.topicIds().size() > TOPICS_PER_REQUEST) {
                 send(List.copyOf(some), List.copyOf(ids), 1);
                 some.clear();
@@ -124,53 +124,54 @@ public final class SourceMirrors {
         send(List.copyOf(some), List.copyOf(ids), 1);
     }
 
-    private void send(List<Asked> some, List<Uuid> ids, int attempt) {
-        DescribeClusterMirrorsRequest question = new DescribeClusterMirrorsRequest(
+    private void send(List<Pending> some, List<Uuid> ids, int attempt) {
+        DescribeClusterMirrorsRequest request = new DescribeClusterMirrorsRequest(
                 List.of(), false, ids.isEmpty() ? null : mirror.cluster().clusterId(), ids);
         source.sendToAny(
-                PrivateMessages.request(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, question),
-                reply -> tell(some, read(reply)),
+                PrivateMessages.request(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, request),
+                reply -> respond(some, read(reply)),
                 failure -> {
                     if (failure instanceof UnsupportedApi) {
-                        tell(some, new Answer(null, false, Map.of(), Map.of(), Map.of()));
+                        respond(some, new Response(null, false, Map.of(), Map.of(), Map.of()));
                     } else if (attempt < ATTEMPTS) {
                         mirror.executor().after(RETRY_MS << attempt, () -> send(some, ids, attempt + 1));
                     } else {
-                        tell(
+                        respond(
                                 some,
-                                Answer.failed("the request for the source's mirrors failed: " + Texts.reason(failure)));
+                                Response.failed(
+                                        "the request for the source's mirrors failed: " + Texts.reason(failure)));
                     }
                 });
     }
 
-    private void tell(List<Asked> some, Answer answer) {
-        if (answer.ok()) {
-            views = answer.topics();
+    private void respond(List<Pending> some, Response response) {
+        if (response.ok()) {
+            views = response.topics();
         }
-        some.forEach(one -> one.then().accept(answer));
+        some.forEach(one -> one.then().accept(response));
     }
 
-    private Answer read(Reply reply) {
+    private Response read(Reply reply) {
         DescribeClusterMirrorsResponse body;
         try (reply) {
             body = (DescribeClusterMirrorsResponse) ((PrivateMessage) reply.body()).body();
         }
         if (body.errorCode() != 0) {
-            return Answer.failed("the source did not list its mirrors: "
+            return Response.failed("the source did not list its mirrors: "
                     + Errors.forCode(body.errorCode()).name() + ": " + body.errorMessage());
         }
         if (!source.trusted(body.clusterId())) {
-            return Answer.failed(source.foreignText());
+            return Response.failed(source.wrongClusterText());
         }
         Map<String, View> topics = new HashMap<>();
-        for (MirrorDescription there : body.mirrors()) {
-            // a mirror that does not run there is described by an error and without topics
-            there.topics()
+        for (MirrorDescription onSource : body.mirrors()) {
+            // A mirror that is not running on the source has an error and no topics.
+            onSource.topics()
                     .forEach(topic -> topics.put(
                             topic.topic(),
                             new View(
-                                    there.mirror(),
-                                    there.sourceClusterId(),
+                                    onSource.mirror(),
+                                    onSource.sourceClusterId(),
                                     String.valueOf(topic.desiredState()),
                                     List.copyOf(topic.originPath()))));
         }
@@ -184,6 +185,6 @@ public final class SourceMirrors {
             Key key = new Key(cut.topicId(), cut.partition());
             cuts.put(key, cuts.getOrDefault(key, Cuts.NONE).with(cut.offset(), cut.atMs()));
         }
-        return new Answer(null, true, Map.copyOf(positions), Map.copyOf(cuts), Map.copyOf(topics));
+        return new Response(null, true, Map.copyOf(positions), Map.copyOf(cuts), Map.copyOf(topics));
     }
 }

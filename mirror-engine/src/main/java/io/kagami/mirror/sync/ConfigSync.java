@@ -276,7 +276,7 @@ public final class ConfigSync {
                     });
         }
 
-        /** They don't fit together, or one of them does not fit: the others are taken. */
+        /** Applies the changes singly after they were refused together, so that the valid ones take effect. */
         private void oneByOne(String topic, Deque<Map.Entry<String, String>> changes, Runnable then) {
             Map.Entry<String, String> first = changes.poll();
             if (first == null) {

@@ -73,7 +73,7 @@ final class OffsetCommits {
         if (applied && entry.change().offset() < entry.change().expected()) {
             LOG.atInfo()
                     .addKeyValue("mirror", mirror.name())
-                    .addKeyValue("group", Printable.of(entry.group()))
+                    .addKeyValue("group", Printable.logValue(entry.group()))
                     .addKeyValue("topic", entry.change().partition().topic())
                     .addKeyValue("partition", entry.change().partition().partition())
                     .addKeyValue("from", entry.change().expected())

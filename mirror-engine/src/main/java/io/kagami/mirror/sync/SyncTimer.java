@@ -9,10 +9,10 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs one sync again and again, one round at a time, and knows how it stands. A round that fails stops nothing else. Loop only. */
+/** Runs a sync periodically, one round at a time, and keeps its last outcome. A failed round affects nothing else. Used on the mirror's loop only. */
 final class SyncTimer {
     private static final Logger LOG = LoggerFactory.getLogger(SyncTimer.class);
-    /** After partitions began to mirror a round comes this soon, but not more often than every {@link #HURRY_EVERY_MS}. */
+    /** The delay of an early round. Early rounds are at least {@link #HURRY_EVERY_MS} apart. */
     private static final long HURRY_MS = 500;
 
     private static final long HURRY_EVERY_MS = 5000;
@@ -36,7 +36,7 @@ final class SyncTimer {
     private long successMs = -1;
     private Outcome last = new Outcome("PENDING", null, List.of());
 
-    /** One round; {@code done} must be called once, in a turn. */
+    /** One round. It must call {@code done} once, on the loop. */
     interface Work {
         void round(Done done);
     }
@@ -46,9 +46,9 @@ final class SyncTimer {
     }
 
     /**
-     * How a round ended.
+     * The result of a round.
      *
-     * @param error null when everything went well
+     * @param error null on success
      */
     record Outcome(String state, String error, List<String> notes) {
         static Outcome of(String error, List<String> notes) {
@@ -67,7 +67,7 @@ final class SyncTimer {
         schedule(Math.min(intervalMs.getAsLong(), HURRY_MS));
     }
 
-    /** Something is there now that a round would do something for. */
+    /** Schedules an early round. */
     void soon() {
         again = running;
         long early = Math.max(
@@ -80,7 +80,7 @@ final class SyncTimer {
         }
     }
 
-    /** A whole round that begins now, or after the one that runs. */
+    /** Runs {@code then} after a complete round, which starts now or after the running one. */
     void now(Runnable then) {
         waiting.add(then);
         if (!running) {
@@ -109,16 +109,16 @@ final class SyncTimer {
         running = true;
         again = false;
         startedMs = mirror.executor().elapsedMs();
-        List<Runnable> answering = List.copyOf(waiting);
+        List<Runnable> callers = List.copyOf(waiting);
         waiting.clear();
-        boolean[] answered = new boolean[1];
+        boolean[] finished = new boolean[1];
         work.round(outcome -> {
-            if (answered[0]) {
+            if (finished[0]) {
                 throw new IllegalStateException("a round of the " + name + " sync ended twice");
             }
-            answered[0] = true;
+            finished[0] = true;
             ended(outcome);
-            answering.forEach(Runnable::run);
+            callers.forEach(Runnable::run);
         });
     }
 

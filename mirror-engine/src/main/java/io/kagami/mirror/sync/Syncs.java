@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** What a mirror takes over beside the data: committed offsets and topic configs, each in its own time. Loop only. */
+/** The entry point of this package: syncs group offsets and topic configs, each at its own interval. Used on the mirror's loop only. */
 public final class Syncs {
     /** Describe and dry runs wait this long for the destination's group coordinator, then use the last comparison. */
     private static final long COMPARE_MS = 1000;
@@ -103,7 +103,7 @@ public final class Syncs {
         configs.now(() -> {});
     }
 
-    /** Intervals or selections may be others now. */
+    /** Applies changed intervals and filters. */
     public void configured() {
         if (configSync.defaultsChanged()) {
             syncConfigs();
@@ -124,7 +124,7 @@ public final class Syncs {
         configs.soon();
     }
 
-    /** An operator accepts what is held for these topics. */
+    /** Applies the held config changes of these topics. */
     public void acceptConfigs(Collection<String> topics) {
         configSync.accept(topics);
         configs.now(() -> {});
@@ -158,7 +158,7 @@ public final class Syncs {
         return differences;
     }
 
-    /** Settings of the source that wait for an operator. */
+    /** Describes config changes that are held until an operator accepts them. */
     public List<String> held() {
         return configs.report().state().equals(ConfigSync.HELD)
                 ? configs.report().notes()

@@ -263,7 +263,7 @@ class LoopSimulationTest {
         world.run(5000);
         Site source = world.site("B");
         source.positions.add(new MirroredPosition(world.topicId, 0, "gone", 4, 17, 9, 1000));
-        List<SourceMirrors.Answer> answers = new ArrayList<>();
+        List<SourceMirrors.Response> answers = new ArrayList<>();
         Site here = world.site("A");
         Runnable ask = () -> here.executor.post(
                 () -> here.mirror.source().mirrors().positions(List.of(world.topicId), answers::add));
@@ -296,7 +296,7 @@ class LoopSimulationTest {
         World world = new World();
         world.mirror("A", "B", "none");
         world.run(5000);
-        List<SourceMirrors.Answer> answers = new ArrayList<>();
+        List<SourceMirrors.Response> answers = new ArrayList<>();
         Site here = world.site("A");
         world.site("B").served.mirrors = asked -> new DescribeClusterMirrorsResponse(
                 (short) 0,

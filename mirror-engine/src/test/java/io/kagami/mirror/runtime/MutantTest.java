@@ -44,7 +44,7 @@ class MutantTest {
                     "D, no offset",
                     1669,
                     in("mirror/runtime/SimBroker", "log.end != expectedEndOffset", "false"),
-                    in("mirror/fetch/FetchResponseHandler", "walk.firstOffset() != asked.offset()", "false"),
+                    in("mirror/fetch/FetchResponseHandler", "walk.firstOffset() != requested.offset()", "false"),
                     in("mirror/fetch/FetcherPool", "|| part.isWriting()", "")),
             mutant(
                     "epochs of batches are not held against the leader's",
@@ -79,8 +79,8 @@ class MutantTest {
                     2,
                     in(
                             "mirror/align/Alignment",
-                            "then.found(at, cut);",
-                            "then.found(at, new Found.Cut(at.highWatermark(), at.highWatermark(), 0));")),
+                            "then.found(at, common);",
+                            "then.found(at, new Found.Point(at.highWatermark(), at.highWatermark(), 0));")),
             mutant(
                     "after an unclean election only replicas in sync are awaited",
                     "M, no replica",
@@ -98,7 +98,7 @@ class MutantTest {
                     "the cluster id is looked at only once",
                     "B, every",
                     7,
-                    in("mirror/source/SourceCluster", "clusterId.equals(pinned)", "answeredAtMs >= 0")),
+                    in("mirror/source/SourceCluster", "clusterId.equals(pinned)", "respondedAtMs >= 0")),
             mutant(
                     "the topic id is not looked at",
                     "B, every",

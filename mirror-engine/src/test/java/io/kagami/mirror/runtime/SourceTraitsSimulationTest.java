@@ -78,7 +78,7 @@ class SourceTraitsSimulationTest {
         SimSourceLog log = mirrorOnePartition();
         source.remoteReadMs = Integer.MAX_VALUE;
         assertThat(probe(log.end, 20_000))
-                .isInstanceOfSatisfying(BatchProbe.Outcome.NoAnswer.class, none -> assertThat(none.text())
+                .isInstanceOfSatisfying(BatchProbe.Outcome.Unavailable.class, none -> assertThat(none.text())
                         .contains("tiered storage"));
     }
 
@@ -146,7 +146,7 @@ class SourceTraitsSimulationTest {
         SimSourceLog log = mirrorOnePartition();
         source.quota = new SimQuota(80);
         assertThat(probe(log.end, 40_000))
-                .isInstanceOfSatisfying(BatchProbe.Outcome.NoAnswer.class, none -> assertThat(none.text())
+                .isInstanceOfSatisfying(BatchProbe.Outcome.Unavailable.class, none -> assertThat(none.text())
                         .contains("consumer_byte_rate"));
         source.produceLarge(log, 10);
         assertCatchesUp();
