@@ -24,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Mirror and client files as operators write them, through the CLI. */
+@FullTier
 class ConfigurationFilesIT {
     @TempDir
     static Path dir;
@@ -95,10 +96,10 @@ class ConfigurationFilesIT {
                         .ok()
                         .err())
                 .contains(
-                        "pii-* matches no topic",
+                        "pii-* matches no source topic",
                         "did you mean pii-.*?",
                         "read as shardd+; write \\\\d",
-                        "\"billing\" matches no group of the source");
+                        "\"billing\" matches no source group");
     }
 
     @Test

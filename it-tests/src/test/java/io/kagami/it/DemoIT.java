@@ -23,6 +23,7 @@ class DemoIT {
     }
 
     @Test
+    @FullTier
     void theDemoTakesTheUsersOwnSource(SourceKafka source) {
         Fill.create(source.bootstrap(), "demo-own", 2, Map.of());
         Fill.everyKindOfBatch(source.bootstrap(), "demo-own", 2, Seed.random("demo"));
@@ -43,6 +44,6 @@ class DemoIT {
                 .toList();
         assertThat(table).as("the table in %s", result.out()).isNotEmpty().allMatch(l -> l.strip()
                 .endsWith("yes"));
-        assertThat(result.out()).contains("Every batch is identical on both sides");
+        assertThat(result.out()).contains("Every record batch is identical on source and destination");
     }
 }

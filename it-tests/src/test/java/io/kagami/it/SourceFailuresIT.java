@@ -37,6 +37,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** What real clusters do to a mirror: one of three brokers that come and go, and the shared one of a single broker. */
 @ExtendWith(Sources.class)
+@FullTier
 class SourceFailuresIT {
     private static final Duration OUTAGE = Duration.ofSeconds(20);
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -143,7 +144,7 @@ class SourceFailuresIT {
                             "lastOffset", at -> assertThat(number(at)).isEqualTo(69))
                     .hasEntrySatisfying("salvaged", file -> assertThat(file).isNotNull()));
             MirrorPartitionDescription failed = operator.becomes("three", off, 0, OnScriptedSource::failedForGood);
-            assertThat(failed.errorMessage()).contains("would cut 20 offsets, [50, 70)", "nothing was cut");
+            assertThat(failed.errorMessage()).contains("would truncate 20 offsets, [50, 70)", "nothing was truncated");
             assertThat(Reading.all(kagami.bootstrap(), off, "read_uncommitted"))
                     .hasSize(1 + 70)
                     .noneMatch(line -> line.contains("instead"));
@@ -253,9 +254,9 @@ class SourceFailuresIT {
         Eventually.succeeds(PATIENCE, () -> Fill.create(shared.bootstrap(), anew, 1, Map.of()));
         produce(shared.bootstrap(), anew, 30, "new");
         MirrorPartitionDescription failed = operator.becomes("shared-topics", gone, 0, OnScriptedSource::failedForGood);
-        assertThat(failed.errorMessage()).contains("deleted at the source");
+        assertThat(failed.errorMessage()).contains("deleted on the source");
         failed = operator.becomes("shared-topics", anew, 0, OnScriptedSource::failedForGood);
-        assertThat(failed.errorMessage()).contains("at the source");
+        assertThat(failed.errorMessage()).contains("on the source");
         for (String topic : List.of(anew, gone)) {
             assertThat(Reading.all(kagami.bootstrap(), topic, "read_uncommitted"))
                     .hasSize(1 + 10)

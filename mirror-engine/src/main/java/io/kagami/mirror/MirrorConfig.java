@@ -50,28 +50,28 @@ public record MirrorConfig(
         Map<String, String> security,
         List<String> problems) {
     /**
-     * What is taken over beside the data.
+     * What is synced in addition to records.
      *
      * @param groups {@code groups.include} and {@code groups.exclude}
-     * @param groupsEveryMs {@code groups.sync.interval.ms}, 0: with the refresh of the metadata
+     * @param groupsEveryMs {@code groups.sync.interval.ms}, or 0 for the metadata refresh interval
      * @param destructiveConfigs {@code config.sync.destructive} is {@code apply}
      */
     public record Syncs(TopicSelector groups, int groupsEveryMs, boolean destructiveConfigs) {}
 
     /** The entries of {@code topics.include} that are plain topic names. */
-    List<String> includedNames() {
+    public List<String> includedNames() {
         return filters.getOrDefault(MirrorKey.TOPICS_INCLUDE, List.of()).stream()
                 .filter(entry -> TopicSelector.plainName(entry) && !entry.equals(TopicSelector.ALL))
                 .toList();
     }
 
     /** Whether any security key beyond the protocol is set, so that the source may know the mirror as a principal with ACLs. */
-    boolean isSecured() {
+    public boolean isSecured() {
         return security.keySet().stream().anyMatch(key -> !key.equals(SecurityKeys.PROTOCOL));
     }
 
-    /** Whether the source is reached as before: if not, its connections are made anew. */
-    boolean sameWay(MirrorConfig other) {
+    /** Whether the connection settings are equal, so that existing connections can be kept. */
+    public boolean sameConnectionSettings(MirrorConfig other) {
         return bootstrapServers.equals(other.bootstrapServers)
                 && Objects.equals(expectedClusterId, other.expectedClusterId)
                 && requestTimeoutMs == other.requestTimeoutMs
@@ -97,7 +97,7 @@ public record MirrorConfig(
         return new MirrorConfigReader(configs).read();
     }
 
-    static Refused invalid(List<String> problems) {
+    public static Refused invalid(List<String> problems) {
         return new Refused(
                 Errors.INVALID_CONFIG.code(), Printable.text("mirror configuration: " + String.join("; ", problems)));
     }

@@ -1,6 +1,6 @@
 package io.kagami.broker.adopt;
 
-import io.kagami.broker.api.TopicConfigs;
+import io.kagami.broker.config.TopicConfigs;
 import io.kagami.protocol.config.InvalidConfig;
 import io.kagami.protocol.config.PropertiesFile;
 import java.nio.file.Path;
@@ -29,8 +29,7 @@ final class OldDefaults {
     static Map<String, String> read(Path file) {
         try {
             // Other keys may refer to secrets that only the old broker can resolve.
-            return PropertiesFile.read(file, Map.of(), (key, value) -> !setsTopicDefault(key))
-                    .values();
+            return PropertiesFile.readSelected(file, OldDefaults::setsTopicDefault);
         } catch (InvalidConfig e) {
             throw new AdoptionFailed("cannot read the old configuration: " + e.getMessage(), e);
         }
@@ -78,7 +77,7 @@ final class OldDefaults {
             return Long.toString(number < 0 ? number : Math.multiplyExact(number, coarse.ms()));
         } catch (NumberFormatException | ArithmeticException e) {
             throw new AdoptionFailed(
-                    "the old configuration has " + coarse.key() + "=" + value + ", which is no time", e);
+                    "the old configuration has " + coarse.key() + "=" + value + ", which is not a valid duration", e);
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.kagami.broker.mirror;
 
 import io.kagami.broker.api.Handler;
-import io.kagami.broker.api.MirrorHandler;
+import io.kagami.broker.api.mirrors.MirrorHandler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
@@ -11,10 +11,10 @@ import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.EngineOptions;
-import io.kagami.mirror.RunningMirrors;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.mirror.runtime.RunningMirrors;
 import io.kagami.protocol.PrivateApi;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
@@ -132,13 +132,13 @@ public final class BrokerMirrors implements AutoCloseable {
             release();
         } catch (TimeoutException e) {
             LOG.atError()
-                    .log("What mirrors stored cannot be read yet: no mirror runs, and topics that were stopped"
-                            + " are not writable, until it is");
+                    .log(
+                            "Mirror state is not loaded yet; until it is, no mirror runs and stopped topics are read-only");
         } catch (ExecutionException e) {
-            throw new IllegalStateException("what mirrors stored cannot be read", e.getCause());
+            throw new IllegalStateException("cannot load the mirror state", e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while what mirrors stored was read", e);
+            throw new IllegalStateException("interrupted while loading the mirror state", e);
         }
     }
 
@@ -167,7 +167,7 @@ public final class BrokerMirrors implements AutoCloseable {
         return states.phase(topic, partition);
     }
 
-    /** As {@link io.kagami.broker.api.MirroredTopics#beforeGrowth}. */
+    /** As {@link io.kagami.broker.api.admin.MirroredTopics#beforeGrowth}. */
     public CompletionStage<Void> beforeGrowth(TopicImage topic, int count) {
         return topic.mirror() == null
                 ? CompletableFuture.completedFuture(null)

@@ -1,0 +1,526 @@
+package io.kagami.mirror.align;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.align.DivergenceFinder.Found;
+import io.kagami.mirror.core.ConfigRules;
+import io.kagami.mirror.core.EpochFence;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.LedgerEntry.Kind;
+import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.OffsetRules;
+import io.kagami.mirror.core.OffsetRules.Verdict;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.source.BatchProbe;
+import io.kagami.mirror.source.OffsetLookup.Request;
+import io.kagami.mirror.source.OffsetLookup.Response;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceCluster.Leader;
+import io.kagami.mirror.source.SourceMirrors;
+import io.kagami.mirror.status.RetentionCheck;
+import io.kagami.mirror.status.TruncationPreview;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * Compares a destination log with the source's: before fetching, after OFFSET_OUT_OF_RANGE, and after an unclean leader election. The whole truncation
+ * is determined before {@link LogTruncator} starts it. Used on the mirror's loop only.
+ */
+public final class Alignment {
+
+    private static final long LOCAL_WAIT_MS = 200;
+    private static final long RETRY_INITIAL_MS = 100;
+    private static final long RETRY_MAX_MS = 5000;
+    private static final String LOCAL_LOG = "waiting for the destination log; if this persists, see the server log";
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final DivergenceFinder divergence;
+    private final LogTruncator truncator;
+    private final TruncationPlanner planner;
+
+    private final TruncationGuard guard;
+
+    private enum Trigger {
+        /** The partition is in LOG_ALIGNMENT or ULE_RECOVERY. */
+        STATE,
+        /** The partition is MIRRORING, and its fetch offset is out of range. */
+        OUT_OF_RANGE,
+        /** The partition is MIRRORING from a new leader, whose Fetch version does not detect divergence. */
+        NEW_LEADER
+    }
+
+    /** One alignment. Responses are discarded once it is no longer current. */
+    private record Run(PartitionAlignment part, Trigger why, BooleanSupplier current) {
+        boolean mirroring() {
+            return why != Trigger.STATE;
+        }
+    }
+
+    public Alignment(MirrorContext mirror, SourceCluster source, BatchProbe probe, RetentionCheck retention) {
+        this.mirror = mirror;
+        this.source = source;
+        this.divergence = new DivergenceFinder(mirror, source.offsets(), probe);
+        this.truncator = new LogTruncator(mirror);
+
+        this.guard = new TruncationGuard(source);
+        this.planner = new TruncationPlanner(mirror, source, truncator, guard, retention);
+    }
+
+    /** The action of LOG_ALIGNMENT. */
+    public void align(PartitionAlignment part) {
+        long action = part.owner().action();
+        Run run = new Run(part, Trigger.STATE, () -> part.owner().action() == action);
+        if (source.same(part.fetch().sourceKey())) {
+            attempt(run, 1);
+            return;
+        }
+        mirror.executor().post(() -> {
+            if (run.current().getAsBoolean()) {
+                part.owner().failed(guard.anotherTopic(part));
+            }
+        });
+    }
+
+    /** Finds what the first alignment of an existing topic would truncate, and changes nothing. */
+    public void preview(
+            LocalTopic topic,
+            Set<Permit> permits,
+            List<KnownCommon.Memory> sourceMemory,
+            Consumer<TruncationPreview> then) {
+        new ExistingLogCheck(mirror, source, divergence, topic, permits, then).check(sourceMemory);
+    }
+
+    /** The action of ULE_RECOVERY. */
+    public void converge(PartitionAlignment part) {
+        long action = part.owner().action();
+        attempt(new Run(part, Trigger.STATE, () -> part.owner().action() == action), 1);
+    }
+
+    /** Handles OFFSET_OUT_OF_RANGE. The partition must be detached from its fetcher. */
+    public void outOfRange(PartitionAlignment part) {
+        whileMirroring(part, Trigger.OUT_OF_RANGE);
+    }
+
+    /** Checks that the new source leader's log continues the destination's. The partition must be detached from its fetcher. */
+    public void newLeader(PartitionAlignment part) {
+        whileMirroring(part, Trigger.NEW_LEADER);
+    }
+
+    private void whileMirroring(PartitionAlignment part, Trigger why) {
+        long action = part.owner().action();
+        long generation = part.fetch().generation();
+        attempt(
+                new Run(
+                        part,
+                        why,
+                        () -> part.owner().action() == action && part.fetch().generation() == generation),
+                1);
+    }
+
+    /** Handles a diverging epoch in a response. */
+    public void diverged(PartitionAlignment part, int sourceEpoch, long sourceEnd) {
+        if (follows(part)) {
+            part.owner().followUnclean();
+            return;
+        }
+        long action = part.owner().action();
+        Run run = new Run(part, Trigger.OUT_OF_RANGE, () -> part.owner().action() == action);
+        findDivergence(
+                run, Long.MAX_VALUE, 1, (at, common) -> refuse(run, at, common.end(), ended(sourceEpoch, sourceEnd)));
+    }
+
+    private static String ended(int sourceEpoch, long sourceEnd) {
+        return "the source ends epoch " + sourceEpoch + " at offset " + sourceEnd;
+    }
+
+    private static String rewrote(Position at, long from) {
+        return "from offset " + from + " the source has different records in the same leader epoch "
+                + at.lastBatchEpoch() + ", which can happen when it loses unflushed records in a crash";
+    }
+
+    private void attempt(Run run, int attempt) {
+        PartitionAlignment part = run.part();
+        if (!run.current().getAsBoolean() || source.isWrongCluster()) {
+            return;
+        }
+        Optional<Position> local = mirror.local().position(part.id());
+        if (local.isEmpty() || part.fetch().isWriting()) {
+            part.owner().note(local.isEmpty() ? LOCAL_LOG : "waiting for an in-flight append");
+            mirror.executor().after(LOCAL_WAIT_MS, () -> attempt(run, attempt));
+        } else if (part.fetch().phase() == Phase.ULE_RECOVERY) {
+            findDivergence(run, Long.MAX_VALUE, attempt, (at, common) -> recover(run, at, common.end()));
+        } else if (permitted(part, Permit.RECOPY)
+                && local.get().startOffset() < local.get().endOffset()) {
+            recopy(run, attempt);
+        } else if (Lifecycle.firstAlignment(part.owner().state())) {
+            first(run, attempt);
+        } else {
+            compare(run, local.get(), attempt);
+        }
+    }
+
+    /** Empties the log for {@code --recopy}, then aligns it as usual. */
+    private void recopy(Run run, int attempt) {
+        PartitionAlignment part = run.part();
+        source.offsets().request(new Request(part.id().topic(), part.id().partition(), -1, response -> {
+            Optional<Position> at = mirror.local().position(part.id());
+            if (!run.current().getAsBoolean()) {
+                return;
+            }
+            if (response.refused()) {
+                part.owner().failed(response.refusal());
+            } else if (!response.ok() || at.isEmpty()) {
+                retry(run, response.text(), attempt);
+            } else {
+                part.fetch().onSourceStart(response.sourceStart());
+                planner.all(part, run.current(), at.get(), () -> attempt(run, 1));
+            }
+        }));
+    }
+
+    /** Compares by leader epochs, which is valid because the whole log came from this source. */
+    private void compare(Run run, Position at, int attempt) {
+        PartitionAlignment part = run.part();
+        int lastEpoch = at.startOffset() == at.endOffset() ? -1 : at.lastBatchEpoch();
+        int leaderEpoch =
+                source.leader(part.id().topic(), part.id().partition()).epoch();
+        source.offsets().request(new Request(part.id().topic(), part.id().partition(), lastEpoch, response -> {
+            if (run.current().getAsBoolean()) {
+                onResponse(run, lastEpoch, leaderEpoch, response, attempt);
+            }
+        }));
+    }
+
+    private void onResponse(Run run, int lastEpoch, int leaderEpoch, Response response, int attempt) {
+        PartitionAlignment part = run.part();
+        Optional<Position> local = mirror.local().position(part.id());
+        if (response.refused()) {
+            part.owner().failed(response.refusal());
+            return;
+        }
+        if (!response.ok() || local.isEmpty()) {
+            retry(run, response.text(), attempt);
+            return;
+        }
+        part.fetch().onSourceStart(response.sourceStart());
+        Position at = local.get();
+        Verdict verdict = OffsetRules.judge(new OffsetRules.Facts(
+                at.startOffset(),
+                at.endOffset(),
+                lastEpoch,
+                response.sourceStart(),
+                response.epochEnd(),
+                part.unknownEpochs()));
+        if (verdict instanceof Verdict.AskAgain undefined) {
+            part.onUnknownEpochs(undefined.undefined());
+            retry(run, "the source has no end offset for leader epoch " + lastEpoch, attempt);
+            return;
+        }
+        part.onUnknownEpochs(0);
+        part.owner().note(null);
+        if (verdict instanceof Verdict.Aligned) {
+            part.fetch()
+                    .onEpochsCompared(
+                            run.why() == Trigger.NEW_LEADER ? OptionalInt.of(leaderEpoch) : OptionalInt.empty());
+            if (run.why() == Trigger.STATE && at.startOffset() < at.endOffset()) {
+                compareRecords(run, attempt);
+            } else {
+                aligned(run, at);
+            }
+        } else if (verdict instanceof Verdict.StartAt start) {
+            restart(run, start.offset());
+        } else if (verdict instanceof Verdict.RetentionGap gap) {
+            planner.gap(part, run.current(), at, gap.firstMissing(), gap.sourceStart(), () -> restarted(run));
+        } else if (verdict instanceof Verdict.Diverged diverged) {
+            onDiverged(run, diverged.epoch(), diverged.endOffset(), attempt);
+        } else if (verdict instanceof Verdict.Failed failed) {
+            part.owner().failed(failed.failure());
+        } else {
+            throw new AssertionError(verdict);
+        }
+    }
+
+    /** The epochs match, but the source may have rewritten records within an epoch. */
+    private void compareRecords(Run run, int attempt) {
+        findDivergence(run, Long.MAX_VALUE, attempt, (at, common) -> {
+            if (common.end() < at.endOffset()) {
+                onDiverged(run, at, common.end(), rewrote(at, common.end()));
+            } else {
+                aligned(run, at);
+            }
+        });
+    }
+
+    private void retry(Run run, String why, int attempt) {
+        run.part().owner().note(why);
+        long delay = RetryPolicy.backoffMs(
+                attempt, RETRY_INITIAL_MS, RETRY_MAX_MS, mirror.executor().jitter());
+        Runnable retry = () -> attempt(run, attempt + 1);
+        mirror.executor()
+                .after(
+                        delay,
+                        () -> source.metadata(
+                                List.of(run.part().id().topic()), metadata -> retry.run(), failure -> retry.run()));
+    }
+
+    private void aligned(Run run, Position at) {
+        PartitionAlignment part = run.part();
+        if (run.why() == Trigger.NEW_LEADER) {
+            part.owner().resumeFetching();
+            return;
+        }
+        if (run.why() == Trigger.OUT_OF_RANGE) {
+            part.owner()
+                    .failed(Failure.realign(
+                            "offset " + at.endOffset() + " is out of range on the source, whose log start offset is "
+                                    + part.fetch().sourceStart()));
+            return;
+        }
+        // Always wait: a crash may have interrupted the wait after a truncation.
+        boolean all = Lifecycle.afterUnclean(part.owner().state()) && follows(part);
+        truncator.awaitReplicas(part, all, run.current(), () -> settled(run));
+    }
+
+    private void settled(Run run) {
+        PartitionAlignment part = run.part();
+        Optional<Position> local = mirror.local().position(part.id());
+        if (local.isEmpty()) {
+            attempt(run, 1);
+            return;
+        }
+        Position at = local.get();
+        Leader leader = source.leader(part.id().topic(), part.id().partition());
+        EpochFence.Verdict fence = EpochFence.judge(-1, leader.epoch(), at.leaderEpoch());
+        // A start or recover accepts an epoch jump, unless the epoch would overflow.
+        boolean accepted = Lifecycle.onCommand(part.owner().state()) && EpochFence.refusal(leader.epoch()) == null;
+        if (fence.action() == EpochFence.Action.FAIL && !accepted) {
+            part.owner().failed(Failure.permanent(fence.text()));
+            return;
+        }
+        part.fetch().onAligned();
+        int known = Math.max(leader.epoch(), at.lastBatchEpoch());
+        part.owner().aligned(EpochFence.tooLow(known, at.leaderEpoch()));
+    }
+
+    private void onDiverged(Run run, int sourceEpoch, long sourceEnd, int attempt) {
+        PartitionAlignment part = run.part();
+        if (run.mirroring()) {
+            diverged(part, sourceEpoch, sourceEnd);
+            return;
+        }
+        findDivergence(run, Long.MAX_VALUE, attempt, (at, found) -> {
+            long common = found.end();
+            if (common >= at.endOffset()) {
+                retry(run, "the source returned inconsistent end offsets for leader epoch " + sourceEpoch, attempt);
+            } else {
+                onDiverged(run, at, common, ended(sourceEpoch, sourceEnd));
+            }
+        });
+    }
+
+    private void onDiverged(Run run, Position at, long common, String how) {
+        PartitionAlignment part = run.part();
+        if (follows(part) || permitted(part, Permit.TRUNCATE_LOCAL)) {
+            planner.truncateTail(part, run.current(), at, common, Kind.TRUNCATED, false, () -> attempt(run, 1));
+        } else {
+            refuse(run, at, common, how);
+        }
+    }
+
+    private void recover(Run run, Position at, long common) {
+        PartitionAlignment part = run.part();
+        if (common < at.endOffset()) {
+            planner.truncateTail(part, run.current(), at, common, Kind.TRUNCATED, true, () -> part.owner()
+                    .converged());
+        } else {
+            truncator.awaitReplicas(
+                    part, true, run.current(), () -> part.owner().converged());
+        }
+    }
+
+    private interface Judge {
+        void found(Position at, Found.Point common);
+    }
+
+    private void findDivergence(Run run, long bound, int attempt, Judge then) {
+        PartitionAlignment part = run.part();
+        Optional<Position> local = mirror.local().position(part.id());
+        if (local.isEmpty()) {
+            retry(run, LOCAL_LOG, attempt);
+            return;
+        }
+        Position at = local.get();
+        divergence.find(part.id(), at, bound, found -> {
+            if (!run.current().getAsBoolean()) {
+                return;
+            }
+            if (found instanceof Found.Point common) {
+                part.fetch().onSourceStart(common.sourceStart());
+                then.found(at, common);
+            } else if (found instanceof Found.Unavailable no) {
+                if (part.fetch().phase() == Phase.MIRRORING) {
+                    part.owner().failed(Failure.realign("the logs diverge at an unknown offset: " + no.text()));
+                } else {
+                    retry(run, no.text(), attempt);
+                }
+            } else {
+                part.owner().failed(Failure.retryable("alignment: " + ((Found.Refused) found).text()));
+            }
+        });
+    }
+
+    /** The first alignment after a start, when the origin of the log's records is unknown. */
+    private void first(Run run, int attempt) {
+        PartitionAlignment part = run.part();
+        source.mirrors().positions(List.of(part.id().topicId()), response -> {
+            if (!run.current().getAsBoolean()) {
+                return;
+            }
+            if (response.ok()) {
+                first(run, response, attempt);
+            } else {
+                retry(run, response.failure(), attempt);
+            }
+        });
+    }
+
+    private void first(Run run, SourceMirrors.Response response, int attempt) {
+        PartitionAlignment part = run.part();
+        Optional<Failure> loop = source.mirrors().loop(part.id().topic());
+        Optional<Position> local = mirror.local().position(part.id());
+        if (loop.isPresent()) {
+            part.owner().failed(loop.get());
+        } else if (local.isEmpty()) {
+            retry(run, LOCAL_LOG, attempt);
+        } else if (local.get().startOffset() == local.get().endOffset()) {
+            compare(run, local.get(), attempt);
+        } else {
+            Optional<LastPosition> bound = ExistingLogCheck.bound(
+                    mirror,
+                    source,
+                    part.id(),
+                    response.memory(part.id().topicId(), part.id().partition()));
+            bound.ifPresent(stop -> part.fetch().onEarlierStop(stop.stoppedAtMs()));
+            long limit = bound.map(LastPosition::endOffset).orElse(local.get().startOffset());
+            findDivergence(run, limit, attempt, (at, found) -> {
+                long common = found.end();
+                if (bound.isPresent() && common < at.endOffset() && !permitted(part, Permit.TRUNCATE_LOCAL)) {
+                    ExistingLogCheck.onlyMarks(mirror, part.id(), at, found, bound.get(), only -> {
+                        if (run.current().getAsBoolean()) {
+                            judgeFirst(run, at, common, true, only);
+                        }
+                    });
+                } else {
+                    judgeFirst(run, at, common, bound.isPresent(), false);
+                }
+            });
+        }
+    }
+
+    /** @param onlyMarks whether only the control records of an earlier stop would be truncated */
+    private void judgeFirst(Run run, Position at, long common, boolean bounded, boolean onlyMarks) {
+        PartitionAlignment part = run.part();
+        boolean gap = bounded && part.fetch().sourceStart() > at.endOffset();
+        long from = gap ? at.startOffset() : common;
+        if (!bounded && !permitted(part, Permit.FROM_SCRATCH)) {
+            part.owner()
+                    .failed(Failure.permanent("no alignment position: the " + (at.endOffset() - at.startOffset())
+                            + " destination offsets, [" + at.startOffset() + ", " + at.endOffset()
+                            + "), have no known common history with the source; nothing was truncated. Use "
+                            + "--from-scratch to truncate them and mirror the partition again"));
+        } else if (bounded
+                && from < at.endOffset()
+                && !(onlyMarks && !gap)
+                && !permitted(part, Permit.TRUNCATE_LOCAL)) {
+            part.owner()
+                    .failed(
+                            Failure.permanent(
+                                    (at.endOffset() - from) + " destination offsets, [" + from + ", " + at.endOffset()
+                                            + "), are not on the source; nothing was truncated. Use --truncate-local to truncate them"));
+        } else if (gap && common >= at.endOffset()) {
+            planner.gap(part, run.current(), at, at.endOffset(), part.fetch().sourceStart(), () -> restarted(run));
+        } else if (!bounded) {
+            planner.all(part, run.current(), at, () -> attempt(run, 1));
+        } else if (common < at.endOffset()) {
+            planner.truncateTail(part, run.current(), at, common, Kind.FAILBACK_CUT, false, () -> attempt(run, 1));
+        } else {
+            aligned(run, at);
+        }
+    }
+
+    private boolean follows(PartitionAlignment part) {
+        return ConfigRules.followsUncleanElection(
+                mirror.cluster().configs(part.id().topic()));
+    }
+
+    /** A permit applies only to the alignment that its command started, not to later ones caused by errors. */
+    private boolean permitted(PartitionAlignment part, Permit permit) {
+        Optional<LocalTopic> topic = mirror.cluster().topic(part.id().topic());
+        return Lifecycle.onCommand(part.owner().state())
+                && topic.isPresent()
+                && topic.get().permits().contains(permit);
+    }
+
+    /** Moves an empty log to the source's log start offset, after confirming the source's identity. */
+    private void restart(Run run, long offset) {
+        guard.check(run.part(), run.current(), () -> putAt(run, offset), why -> run.part()
+                .owner()
+                .failed(why));
+    }
+
+    private void putAt(Run run, long offset) {
+        truncator.change(
+                run.part(),
+                mirror.local().restartAt(run.part().id(), offset),
+                run.current(),
+                at -> {
+                    if (run.current().getAsBoolean()) {
+                        restarted(run);
+                    }
+                },
+                failure -> {
+                    if (run.current().getAsBoolean()) {
+                        run.part()
+                                .owner()
+                                .failed(Failure.realign("the destination log cannot be reset to offset " + offset + ": "
+                                        + Texts.reason(failure)));
+                    }
+                });
+    }
+
+    private void restarted(Run run) {
+        if (run.mirroring()) {
+            run.part().owner().resumeFetching();
+            return;
+        }
+        Optional<Position> at = mirror.local().position(run.part().id());
+        if (at.isPresent()) {
+            aligned(run, at.get());
+        } else {
+            attempt(run, 1);
+        }
+    }
+
+    /** Fails the partition with the range that would have to be truncated. */
+    private void refuse(Run run, Position at, long common, String how) {
+        run.part()
+                .owner()
+                .failed(Failure.permanent("the logs diverge: " + how + "; the destination log ends at " + at.endOffset()
+                        + " in epoch " + at.lastBatchEpoch() + "; aligning them would truncate "
+                        + (at.endOffset() - common) + " offsets, [" + common + ", " + at.endOffset()
+                        + "); nothing was truncated because " + ConfigRules.UNCLEAN_ELECTION
+                        + " is false. Use --recover --truncate-local to truncate them; with "
+                        + "salvage=true they are saved to salvage files"));
+    }
+}

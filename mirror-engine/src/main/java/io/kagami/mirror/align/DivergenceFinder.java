@@ -1,0 +1,151 @@
+package io.kagami.mirror.align;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.CutSearch;
+import io.kagami.mirror.core.CutSearch.Step;
+import io.kagami.mirror.core.OffsetRules.EpochAnswer;
+import io.kagami.mirror.core.TailSearch;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.BatchProbe;
+import io.kagami.mirror.source.BatchProbe.Outcome;
+import io.kagami.mirror.source.OffsetLookup;
+import io.kagami.mirror.source.OffsetLookup.Request;
+import io.kagami.mirror.source.OffsetLookup.Response;
+import java.util.function.Consumer;
+
+/** Finds the offset up to which a destination log equals the source's. It changes nothing. Used on the mirror's loop only. */
+final class DivergenceFinder {
+    private final MirrorContext mirror;
+    private final OffsetLookup lookups;
+    private final BatchProbe probe;
+
+    /** The result of a search. */
+    sealed interface Found {
+        /**
+         * @param common the logs are equal below this offset
+         * @param end the log end offset after truncating to {@code common}; lower if that lies inside a batch
+         * @param sourceStart the source's log start offset
+         */
+        record Point(long common, long end, long sourceStart) implements Found {}
+
+        /** A retriable failure: refresh the metadata and search again. */
+        record Unavailable(String text) implements Found {}
+
+        /** The source refused a request or contradicted itself. */
+        record Refused(String text) implements Found {}
+    }
+
+    /** @param epochsCompared whether the source has confirmed by leader epochs that its log covers the searched range */
+    private record Search(
+            MirrorPartition id,
+            CutSearch.Local local,
+            long sourceStart,
+            boolean epochsCompared,
+            Consumer<Found> then) {}
+
+    DivergenceFinder(MirrorContext mirror, OffsetLookup lookups, BatchProbe probe) {
+        this.mirror = mirror;
+        this.lookups = lookups;
+        this.probe = probe;
+    }
+
+    /** @param bound an upper bound for the result, whatever the epochs say */
+    void find(MirrorPartition id, Position at, long bound, Consumer<Found> then) {
+        CutSearch.Local local =
+                new CutSearch.Local(at.startOffset(), at.endOffset(), at.lastBatchEpoch(), epoch -> mirror.local()
+                        .endOfEpoch(id, epoch)
+                        .map(end -> new EpochAnswer(end.epoch(), end.endOffset())));
+        step(id, local, CutSearch.begin(local, bound), then);
+    }
+
+    private void step(MirrorPartition id, CutSearch.Local local, Step step, Consumer<Found> then) {
+        int epoch = step instanceof Step.Ask request ? request.epoch() : -1;
+        if (step instanceof Step.Lie lie) {
+            then.accept(new Found.Refused(lie.text()));
+            return;
+        }
+        lookups.request(new Request(
+                id.topic(), id.partition(), epoch, response -> onResponse(id, local, step, response, then)));
+    }
+
+    private void onResponse(
+            MirrorPartition id, CutSearch.Local local, Step step, Response response, Consumer<Found> then) {
+        if (response.refused()) {
+            then.accept(new Found.Refused(response.text()));
+        } else if (!response.ok()) {
+            then.accept(new Found.Unavailable(response.text()));
+        } else if (step instanceof Step.Ask request && response.epochEnd() == null) {
+            search(
+                    new Search(id, local, response.sourceStart(), false, then),
+                    TailSearch.begin(local.start(), request.cut()));
+        } else if (step instanceof Step.Ask request) {
+            Step next = CutSearch.next(local, request, response.epochEnd());
+            if (next instanceof Step.Cut cut) {
+                compare(id, local, cut.offset(), response.sourceStart(), then);
+            } else {
+                step(id, local, next, then);
+            }
+        } else {
+            compare(id, local, ((Step.Cut) step).offset(), response.sourceStart(), then);
+        }
+    }
+
+    /** Confirms the result of the epoch comparison by comparing batches. */
+    private void compare(
+            MirrorPartition id, CutSearch.Local local, long common, long sourceStart, Consumer<Found> then) {
+        search(new Search(id, local, sourceStart, true, then), TailSearch.begin(local.start(), common));
+    }
+
+    private void search(Search search, TailSearch.Step step) {
+        if (step instanceof TailSearch.Step.Common same) {
+            finish(search.id(), search.local(), same.offset(), search.sourceStart(), search.then());
+            return;
+        }
+        TailSearch.Step.Compare requested = (TailSearch.Step.Compare) step;
+        probe.compare(search.id(), requested.below(), outcome -> {
+            if (outcome instanceof Outcome.Unavailable no) {
+                search.then().accept(new Found.Unavailable(no.text()));
+            } else if (outcome instanceof Outcome.Compared at) {
+                search(search, TailSearch.next(requested, at.base(), at.next(), at.verdict()));
+            } else if (outcome instanceof Outcome.Beyond beyond && !search.epochsCompared()) {
+                onAbsent(search, requested, beyond);
+            } else {
+                search(search, TailSearch.none(requested));
+            }
+        });
+    }
+
+    /** A batch that is out of range was lost by the source, unless its log start offset has passed the batch by now. */
+    private void onAbsent(Search search, TailSearch.Step.Compare requested, Outcome.Beyond batch) {
+        if (!batch.outOfRange()) {
+            search.then()
+                    .accept(new Found.Unavailable(
+                            "waiting for the source's high watermark to reach offset " + batch.next()));
+            return;
+        }
+        lookups.request(new Request(search.id().topic(), search.id().partition(), -1, response -> {
+            if (response.ok()) {
+                TailSearch.Verdict verdict =
+                        response.sourceStart() >= batch.next() ? TailSearch.Verdict.UNKNOWN : TailSearch.Verdict.OTHER;
+                search(search, TailSearch.next(requested, batch.base(), batch.next(), verdict));
+            } else {
+                search.then().accept(new Found.Unavailable(response.text()));
+            }
+        }));
+    }
+
+    private void finish(
+            MirrorPartition id, CutSearch.Local local, long common, long sourceStart, Consumer<Found> then) {
+        if (common >= local.end()) {
+            then.accept(new Found.Point(common, common, sourceStart));
+            return;
+        }
+        mirror.onLoop(
+                mirror.local().endIfTruncated(id, common),
+                end -> then.accept(new Found.Point(common, end, sourceStart)),
+                failure -> then.accept(
+                        new Found.Unavailable("the destination log cannot be read: " + Texts.reason(failure))));
+    }
+}

@@ -1,0 +1,317 @@
+package io.kagami.mirror.align;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.LedgerEntry.Kind;
+import io.kagami.mirror.core.Salvaged;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Truncates a destination log in this order: rewind groups, salvage the bytes, write the ledger entry, lower stored stop positions, truncate. Each step
+ * can be repeated after a crash, because the ledger ignores duplicates and the salvage file keeps its name. Used on the mirror's loop only.
+ */
+final class LogTruncator {
+    private static final Logger LOG = LoggerFactory.getLogger(LogTruncator.class);
+    private static final long REPLICA_WAIT_MS = 200;
+    private static final long EPOCH_RETRY_MS = 200;
+
+    private final MirrorContext mirror;
+
+    /**
+     * One truncation.
+     *
+     * @param truncateTo no record remains at or above this offset; the log start offset if the log is emptied
+     * @param restartAt the start offset of the emptied log, or -1 if only its tail is truncated
+     * @param firstLost for the ledger entry
+     * @param lastLost for the ledger entry
+     * @param mark identifies the ledger entry
+     * @param rewindTo higher committed offsets are rewound to this one; -1 for no rewind
+     * @param why the reason in the ledger entry
+     * @param allReplicas whether to wait for out-of-sync replicas too
+     */
+    record Plan(
+            Kind kind,
+            long truncateTo,
+            long restartAt,
+            long firstLost,
+            long lastLost,
+            long mark,
+            long rewindTo,
+            String why,
+            boolean allReplicas) {}
+
+    LogTruncator(MirrorContext mirror) {
+        this.mirror = mirror;
+    }
+
+    /** Exactly one of the callbacks runs, unless {@code current} has become false. */
+    void run(PartitionAlignment part, Plan plan, BooleanSupplier current, Runnable done, Consumer<Throwable> failed) {
+        Optional<Position> local = mirror.local().position(part.id());
+        if (local.isEmpty()) {
+            failed.accept(new IllegalStateException("the destination log is not open"));
+            return;
+        }
+        Position at = local.get();
+        CompletionStage<LedgerEntry> before = rewind(part, plan)
+                .thenCompose(groups -> salvage(part, plan, at))
+                .thenCompose(salvaged -> mirror.ledger().add(entry(part, plan, at, salvaged)));
+        mirror.onLoop(
+                before,
+                entry -> {
+                    Runnable cancelled = () -> takeBack(plan, at, entry);
+                    if (current.getAsBoolean()) {
+                        lower(
+                                part,
+                                plan,
+                                current,
+                                () -> truncate(part, plan, current, done, failed),
+                                cancelled,
+                                failed);
+                    } else {
+                        cancelled.run();
+                    }
+                },
+                failure -> {
+                    if (current.getAsBoolean()) {
+                        failed.accept(failure);
+                    }
+                });
+    }
+
+    /** Retracts the entry of a cancelled truncation. A retention gap is a loss in any case, and a repeated run may follow a completed truncation. */
+    private void takeBack(Plan plan, Position at, LedgerEntry entry) {
+        if (plan.kind() != Kind.RETENTION_GAP && removesRecords(plan, at)) {
+            mirror.ledger().takeBack(entry, mirror.executor().nowMs()).whenComplete((nothing, failure) -> {
+                if (failure != null) {
+                    LOG.atWarn()
+                            .addKeyValue("entry", entry)
+                            .setCause(failure)
+                            .log("Failed to correct a loss ledger entry for a truncation that did not happen");
+                }
+            });
+        }
+    }
+
+    private static boolean removesRecords(Plan plan, Position at) {
+        return Math.max(at.startOffset(), plan.truncateTo()) < at.endOffset();
+    }
+
+    /** Counts as a write, so that a concurrent stop stores its position afterwards. */
+    private void lower(
+            PartitionAlignment part,
+            Plan plan,
+            BooleanSupplier current,
+            Runnable done,
+            Runnable cancelled,
+            Consumer<Throwable> failed) {
+        change(
+                part,
+                mirror.journal().lowerPositions(part.id().topicId(), part.id().partition(), plan.truncateTo()),
+                current,
+                lowered -> (current.getAsBoolean() ? done : cancelled).run(),
+                failure -> {
+                    if (current.getAsBoolean()) {
+                        failed.accept(failure);
+                    }
+                });
+    }
+
+    private void truncate(
+            PartitionAlignment part, Plan plan, BooleanSupplier current, Runnable done, Consumer<Throwable> failed) {
+        part.onTruncation();
+        CompletionStage<Position> truncation = plan.restartAt() >= 0
+                ? mirror.local().restartAt(part.id(), plan.restartAt())
+                : mirror.local().truncateTo(part.id(), plan.truncateTo());
+        change(
+                part,
+                truncation,
+                current,
+                at -> {
+                    LOG.atWarn()
+                            .addKeyValue("mirror", mirror.name())
+                            .addKeyValue("topic", part.id().topic())
+                            .addKeyValue("partition", part.id().partition())
+                            .addKeyValue("kind", plan.kind())
+                            .addKeyValue("end", at.endOffset())
+                            .log("Removed records from the destination log; see the loss ledger for details");
+                    awaitReplicas(part, plan.allReplicas(), current, done);
+                },
+                failure -> {
+                    if (current.getAsBoolean()) {
+                        failed.accept(failure);
+                    }
+                });
+    }
+
+    /** Tracks a change to the log as a write in flight, for which a pause or a stop waits. */
+    <T> void change(
+            PartitionAlignment part,
+            CompletionStage<T> change,
+            BooleanSupplier current,
+            Consumer<T> done,
+            Consumer<Throwable> failed) {
+        part.fetch().beginWrite();
+        mirror.onLoop(
+                change,
+                at -> {
+                    changed(part, current);
+                    done.accept(at);
+                },
+                failure -> {
+                    changed(part, current);
+                    failed.accept(failure);
+                });
+    }
+
+    private void changed(PartitionAlignment part, BooleanSupplier current) {
+        part.fetch().endWrite();
+        if (!part.fetch().isWriting() && !current.getAsBoolean()) {
+            part.owner().writesFinished();
+            part.owner().resumeFetching();
+        }
+    }
+
+    /**
+     * Completes a truncation: raises the leader epoch, then runs {@code done} when the replicas have the leader's end offset. Every alignment
+     * ends here too, because a crash or a pause may have interrupted an earlier truncation. The partition's note says what is awaited.
+     */
+    void awaitReplicas(PartitionAlignment part, boolean all, BooleanSupplier current, Runnable done) {
+        if (!current.getAsBoolean()) {
+            return;
+        }
+        if (!part.isEpochRaised() && wasTruncated(part)) {
+            raiseEpoch(part, current, () -> awaitReplicas(part, all, current, done));
+            return;
+        }
+        List<Integer> apart = mirror.local().replicasApart(part.id(), all);
+        if (apart.isEmpty()) {
+            part.owner().note(null);
+            done.run();
+            return;
+        }
+        part.owner()
+                .note("waiting until " + (all ? "all assigned" : "the in-sync")
+                        + " replicas match the leader's log end offset; still waiting for broker "
+                        + apart.stream().map(String::valueOf).collect(Collectors.joining(", "))
+                        + (all ? " (if a broker is permanently lost, remove its replica from the partition)" : ""));
+        mirror.executor().after(REPLICA_WAIT_MS, () -> awaitReplicas(part, all, current, done));
+    }
+
+    /** The journal records a truncation before it happens, so this survives a crash. */
+    private boolean wasTruncated(PartitionAlignment part) {
+        return !mirror.journal()
+                .cuts(part.id().topicId(), part.id().partition())
+                .all()
+                .isEmpty();
+    }
+
+    /**
+     * Makes consumers validate their position (KIP-320). This must follow the truncation, or they would validate against the old log.
+     *
+     * @param next runs after the attempt, with a delay if it failed
+     */
+    private void raiseEpoch(PartitionAlignment part, BooleanSupplier current, Runnable next) {
+        Consumer<String> retry = reason -> {
+            if (current.getAsBoolean()) {
+                part.owner().note("bumping the leader epoch after a truncation failed and is being retried: " + reason);
+                mirror.executor().after(EPOCH_RETRY_MS, next);
+            }
+        };
+        Optional<Position> at = mirror.local().position(part.id());
+        if (at.isEmpty()) {
+            retry.accept("the destination log is offline; see the server log");
+            return;
+        }
+        change(
+                part,
+                mirror.local()
+                        .raiseLeaderEpoch(part.id(), Math.addExact(at.get().leaderEpoch(), 1)),
+                current,
+                raised -> {
+                    part.onEpochRaised();
+                    next.run();
+                },
+                failure -> retry.accept(Texts.reason(failure)));
+    }
+
+    private CompletionStage<Void> rewind(PartitionAlignment part, Plan plan) {
+        if (plan.rewindTo() < 0) {
+            return CompletableFuture.completedFuture(null);
+        }
+        String topic = part.id().topic();
+        int partition = part.id().partition();
+        long to = plan.rewindTo();
+        return mirror.groups()
+                .committed(topic, partition)
+                .thenCompose(all -> {
+                    List<CompletableFuture<LedgerEntry>> entries = new ArrayList<>();
+                    all.forEach((group, committed) -> {
+                        if (committed.offset() > to) {
+                            LedgerEntry entry = rewound(part, plan, group, committed.offset());
+                            entries.add(mirror.ledger().add(entry).toCompletableFuture());
+                        }
+                    });
+                    return CompletableFuture.allOf(entries.toArray(CompletableFuture<?>[]::new));
+                })
+                .thenCompose(written -> mirror.groups().rewind(topic, partition, to, -1))
+                .thenAccept(rewound -> {});
+    }
+
+    /** The mark includes the group, because several groups can have the same offset. */
+    private LedgerEntry rewound(PartitionAlignment part, Plan plan, String group, long from) {
+        long mark = (plan.mark() << 32) ^ (group.hashCode() & 0xffff_ffffL);
+        return new LedgerEntry(
+                mirror.executor().nowMs(),
+                mirror.name(),
+                part.id().topic(),
+                part.id().topicId(),
+                part.id().partition(),
+                Kind.GROUP_REWOUND,
+                plan.rewindTo(),
+                from - 1,
+                mark,
+                -1,
+                "group " + group + " had committed " + from + " and was reset to " + plan.rewindTo(),
+                null);
+    }
+
+    private CompletionStage<Optional<Salvaged>> salvage(PartitionAlignment part, Plan plan, Position at) {
+        long from = Math.max(at.startOffset(), plan.truncateTo());
+        return mirror.config().salvage() && from < at.endOffset()
+                ? mirror.local().salvage(part.id(), from, at.endOffset())
+                : CompletableFuture.completedFuture(Optional.empty());
+    }
+
+    private LedgerEntry entry(PartitionAlignment part, Plan plan, Position at, Optional<Salvaged> salvaged) {
+        String kept = !removesRecords(plan, at) || salvaged.isPresent()
+                ? ""
+                : mirror.config().salvage() ? "; nothing to salvage" : "; not salvaged";
+        return new LedgerEntry(
+                mirror.executor().nowMs(),
+                mirror.name(),
+                part.id().topic(),
+                part.id().topicId(),
+                part.id().partition(),
+                plan.kind(),
+                plan.firstLost(),
+                plan.lastLost(),
+                plan.mark(),
+                // Salvaged bytes precede a gap; the size of the gap is unknown.
+                plan.kind() == Kind.RETENTION_GAP
+                        ? -1
+                        : salvaged.map(Salvaged::bytes).orElse(-1L),
+                plan.why() + kept,
+                salvaged.orElse(null));
+    }
+}

@@ -1,0 +1,248 @@
+package io.kagami.mirror.align;
+
+import io.kagami.log.StorageFault;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.LedgerEntry.Kind;
+import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.RetentionCheck;
+import io.kagami.protocol.Causes;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Plans the truncation and ledger entry for a divergence, a recopy or a retention gap, and passes them through {@link TruncationGuard} to {@link
+ * LogTruncator}. Continuations run only while {@code current} is true; an error fails the partition. Used on the mirror's loop only.
+ */
+final class TruncationPlanner {
+    private static final Logger LOG = LoggerFactory.getLogger(TruncationPlanner.class);
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final LogTruncator truncator;
+    private final TruncationGuard guard;
+    private final RetentionCheck retention;
+
+    TruncationPlanner(
+            MirrorContext mirror,
+            SourceCluster source,
+            LogTruncator truncator,
+            TruncationGuard guard,
+            RetentionCheck retention) {
+        this.mirror = mirror;
+        this.source = source;
+        this.truncator = truncator;
+        this.guard = guard;
+        this.retention = retention;
+    }
+
+    /**
+     * Truncates the records that the source does not have.
+     *
+     * @param truncateTo the log end offset afterwards
+     * @param all whether to wait for out-of-sync replicas too
+     */
+    void truncateTail(
+            PartitionAlignment part,
+            BooleanSupplier current,
+            Position at,
+            long truncateTo,
+            Kind kind,
+            boolean all,
+            Runnable then) {
+        int epoch = source.leader(part.id().topic(), part.id().partition()).epoch();
+        String why = kind == Kind.TRUNCATED
+                ? "truncated to the last offset in common with the source, which was in leader epoch " + epoch
+                : "truncated to the last offset in common with the source, to resume mirroring";
+        long mark = upTo(kind == Kind.TRUNCATED ? epoch : command(part), at.endOffset());
+        run(
+                part,
+                current,
+                new LogTruncator.Plan(kind, truncateTo, -1, truncateTo, at.endOffset() - 1, mark, truncateTo, why, all),
+                then);
+    }
+
+    /** Empties the log and moves it to the source's log start offset. */
+    void all(PartitionAlignment part, BooleanSupplier current, Position at, Runnable then) {
+        // Records that the source deleted before they were mirrored are lost too.
+        long missing = Math.max(at.endOffset(), part.fetch().sourceStart());
+        LogTruncator.Plan plan = new LogTruncator.Plan(
+                Kind.FAILBACK_CUT,
+                at.startOffset(),
+                part.fetch().sourceStart(),
+                at.startOffset(),
+                missing - 1,
+                upTo(command(part), missing),
+                part.fetch().sourceStart(),
+                "truncated the whole log to mirror it again from the source",
+                false);
+        run(part, current, plan, () -> {
+            part.fetch().onLogEmptied();
+            then.run();
+        });
+    }
+
+    /**
+     * Combines a ledger mark with the end of the lost range. A repeated step can lose a longer range, if a deposed leader sent more records or the source
+     * deleted more, and that needs its own entry.
+     */
+    private static long upTo(long mark, long end) {
+        return mark ^ Long.rotateLeft(end, Integer.SIZE);
+    }
+
+    /** The metadata index of the start or recover. It distinguishes truncations at the same offset after different failovers. */
+    private long command(PartitionAlignment part) {
+        return mirror.cluster()
+                .topic(part.id().topic())
+                .map(LocalTopic::desiredIndex)
+                .orElse(0L);
+    }
+
+    /** Handles a retention gap: the log restarts at the source's log start offset, or the partition fails, by policy or to keep its records. */
+    void gap(
+            PartitionAlignment part,
+            BooleanSupplier current,
+            Position at,
+            long firstMissing,
+            long sourceStart,
+            Runnable then) {
+        String text = "the source deleted offsets " + firstMissing + " to " + (sourceStart - 1)
+                + " before they were mirrored";
+        if (mirror.config().haltOnRetentionGap()) {
+            halt(part, current, firstMissing, sourceStart, text + "; retention.gap.policy is halt", howToContinue());
+            return;
+        }
+        Runnable restart = () -> restart(part, current, at, firstMissing, sourceStart, text, then);
+        if (at.startOffset() == at.endOffset() || mayTruncate(part)) {
+            restart.run();
+            return;
+        }
+        part.owner().note(text + "; waiting for the source's topic configs before destination records are deleted");
+        retention.check(part.id().topic(), current, verdict -> {
+            if (!current.getAsBoolean()) {
+                return;
+            }
+            part.owner().note(null);
+            switch (verdict) {
+                case DELETE -> restart.run();
+                case UNKNOWN -> gap(part, current, at, firstMissing, sourceStart, then);
+                case HELD, OWN_RETENTION ->
+                    halt(part, current, firstMissing, sourceStart, text + kept(at, verdict), howToTruncate(part));
+            }
+        });
+    }
+
+    private boolean mayTruncate(PartitionAlignment part) {
+        return Lifecycle.onCommand(part.owner().state())
+                && mirror.cluster()
+                        .topic(part.id().topic())
+                        .filter(topic -> topic.permits().contains(Permit.TRUNCATE_LOCAL))
+                        .isPresent();
+    }
+
+    private static String kept(Position at, RetentionCheck.Verdict verdict) {
+        return "; continuing would delete " + (at.endOffset() - at.startOffset()) + " destination offsets, ["
+                + at.startOffset() + ", " + at.endOffset() + "), which are kept because "
+                + (verdict == RetentionCheck.Verdict.HELD
+                        ? "a retention change is held"
+                        : "the destination topic has its own retention");
+    }
+
+    private String howToTruncate(PartitionAlignment part) {
+        return ". To delete them and continue at the source's log start offset, run kagami mirrors --recover --mirror "
+                + mirror.name() + " --topics " + part.id().topic() + " --truncate-local";
+    }
+
+    private void restart(
+            PartitionAlignment part,
+            BooleanSupplier current,
+            Position at,
+            long firstMissing,
+            long sourceStart,
+            String text,
+            Runnable then) {
+        LOG.atWarn()
+                .addKeyValue("mirror", mirror.name())
+                .addKeyValue("topic", part.id().topic())
+                .addKeyValue("partition", part.id().partition())
+                .addKeyValue("firstMissing", firstMissing)
+                .addKeyValue("sourceStart", sourceStart)
+                .log("Retention gap: the destination log restarts at the source log start offset");
+        part.onRetentionGap(text);
+        // The start offset is the mark, because the gap may have grown after a crash.
+        LogTruncator.Plan plan = new LogTruncator.Plan(
+                Kind.RETENTION_GAP,
+                at.startOffset(),
+                sourceStart,
+                firstMissing,
+                sourceStart - 1,
+                sourceStart,
+                -1,
+                text + "; the destination log was emptied and restarts at the source log start offset",
+                false);
+        run(part, current, plan, () -> {
+            mirror.meters().retentionGap(sourceStart - firstMissing);
+            then.run();
+        });
+    }
+
+    /** Records the gap, which is a loss even though mirroring halts, and fails the partition. */
+    private void halt(
+            PartitionAlignment part,
+            BooleanSupplier current,
+            long firstMissing,
+            long sourceStart,
+            String text,
+            String remedy) {
+        LedgerEntry entry = new LedgerEntry(
+                mirror.executor().nowMs(),
+                mirror.name(),
+                part.id().topic(),
+                part.id().topicId(),
+                part.id().partition(),
+                Kind.RETENTION_GAP,
+                firstMissing,
+                sourceStart - 1,
+                ~sourceStart, // distinct from the entry for continuing
+                -1,
+                text + "; nothing was truncated on the destination",
+                null);
+        mirror.onLoop(
+                mirror.ledger().add(entry),
+                written -> {
+                    if (current.getAsBoolean()) {
+                        part.owner().failed(Failure.permanent(text + remedy));
+                    }
+                },
+                failure -> {
+                    if (current.getAsBoolean()) {
+                        String why = text + "; the ledger cannot be written: " + Texts.reason(failure);
+                        part.owner().failed(Failure.realign(why));
+                    }
+                });
+    }
+
+    private String howToContinue() {
+        return ". To continue at the source's log start offset, run kagami configs "
+                + "--alter --entity-type cluster-mirrors --entity-name " + mirror.name()
+                + " --add-config retention.gap.policy=continue and then recover the topic";
+    }
+
+    private void run(PartitionAlignment part, BooleanSupplier current, LogTruncator.Plan plan, Runnable then) {
+        Consumer<Throwable> broken = failure -> {
+            String text = "removing destination records failed: " + Texts.reason(failure);
+            boolean storage = Causes.of(failure) instanceof StorageFault;
+            part.owner().failed(storage ? Failure.storage(text) : Failure.realign(text));
+        };
+        guard.check(part, current, () -> truncator.run(part, plan, current, then, broken), why -> part.owner()
+                .failed(why));
+    }
+}

@@ -1,0 +1,130 @@
+package io.kagami.mirror.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.mirror.status.TruncationPreview.Range;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.client.ClusterMetadata;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Starts mirroring into an existing topic with the source's topic id, if no record would be truncated or the command permits it. This is a preview:
+ * alignment determines the actual truncation. Used on the mirror's loop only.
+ */
+final class ExistingTopicCheck {
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLeaders leaders;
+    private final ClusterMetadata.Topic topic;
+    private final LocalTopic destination;
+    private final Set<Permit> permits;
+    private final Consumer<TopicResult> done;
+
+    ExistingTopicCheck(
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            ClusterMetadata.Topic topic,
+            LocalTopic destination,
+            Set<Permit> permits,
+            Consumer<TopicResult> done) {
+        this.mirror = mirror;
+        this.source = source;
+        this.leaders = leaders;
+        this.topic = topic;
+        this.destination = destination;
+        this.permits = permits;
+        this.done = done;
+    }
+
+    void begin() {
+        if (topic.partitions().size() < destination.partitions()) {
+            done.accept(new TopicResult(
+                    topic.name(),
+                    Errors.INVALID_REQUEST.code(),
+                    "the topic has " + destination.partitions() + " partitions on the destination and "
+                            + topic.partitions().size() + " on the source"));
+            return;
+        }
+        source.mirrors().positions(List.of(destination.topicId()), response -> {
+            Optional<Failure> loop = source.mirrors().loop(destination.name());
+            if (!response.ok()) {
+                done.accept(new TopicResult(topic.name(), Errors.NETWORK_EXCEPTION.code(), response.failure()));
+            } else if (loop.isPresent()) {
+                done.accept(new TopicResult(
+                        topic.name(), Errors.INVALID_REQUEST.code(), loop.get().text()));
+            } else if (permits.contains(Permit.RECOPY)) {
+                adopt(List.of()); // a recopy permits truncating everything
+            } else {
+                List<KnownCommon.Memory> memory = IntStream.range(0, destination.partitions())
+                        .mapToObj(partition -> response.memory(destination.topicId(), partition))
+                        .toList();
+                leaders.previewTruncation(destination, permits, memory, this::decide);
+            }
+        });
+    }
+
+    /** Describes the total, then the first few partitions. */
+    private static String describe(List<Range> all, String what) {
+        long offsets = all.stream().mapToLong(each -> each.end() - each.from()).sum();
+        List<String> each = all.stream()
+                .sorted(Comparator.comparingInt(Range::partition))
+                .map(Range::text)
+                .toList();
+        return offsets + " destination offsets in " + all.size() + (all.size() == 1 ? " partition " : " partitions ")
+                + what + ": " + Texts.some(each);
+    }
+
+    private void decide(TruncationPreview preview) {
+        List<String> problems = new ArrayList<>(preview.problems());
+        if (!preview.diverged().isEmpty()) {
+            problems.add(describe(
+                    preview.diverged(),
+                    "are not known to exist on the source (including control records written "
+                            + "by a stop); use --truncate-local to truncate them"));
+        }
+        if (!preview.unrelated().isEmpty()) {
+            problems.add(describe(
+                    preview.unrelated(),
+                    "have no alignment position: neither cluster has a record of mirroring the topic from the "
+                            + "other; use --from-scratch to truncate all of them and mirror the topic again"));
+        }
+        if (!problems.isEmpty()) {
+            done.accept(new TopicResult(
+                    topic.name(),
+                    Errors.INVALID_REQUEST.code(),
+                    "nothing was changed because destination records would be truncated: "
+                            + String.join("; ", problems)));
+            return;
+        }
+        adopt(preview.permitted());
+    }
+
+    private void adopt(List<Range> permitted) {
+        if (permits.contains(Permit.DRY_RUN)) {
+            String loss = permits.contains(Permit.RECOPY)
+                    ? "all its records would be truncated and copied again"
+                    : permitted.isEmpty() ? "no record would be truncated" : describe(permitted, "would be truncated");
+            done.accept(new TopicResult(topic.name(), (short) 0, "the existing topic would become read-only; " + loss));
+            return;
+        }
+        mirror.onLoop(
+                mirror.cluster().adoptMirrorTopic(mirror.name(), topic.name(), topic.topicId(), permits),
+                adopted -> done.accept(TopicResults.ok(topic.name())),
+                failure -> done.accept(TopicResults.failed(topic.name(), failure)));
+    }
+}

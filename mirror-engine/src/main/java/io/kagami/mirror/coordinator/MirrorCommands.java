@@ -1,0 +1,198 @@
+package io.kagami.mirror.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Drain;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.sync.Syncs;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Validates the topics of start, pause, resume and recover commands and stores their desired state. Stops go to {@link StopCommands}. Used on the
+ * mirror's loop only.
+ */
+public final class MirrorCommands {
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final TopicStarter starter;
+    private final Discovery discovery;
+    private final Syncs syncs;
+    private final StopCommands stops;
+    private final CommandResults outcomes;
+
+    MirrorCommands(
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            TopicStarter starter,
+            Discovery discovery,
+            Syncs syncs,
+            StopCommands stops) {
+        this.mirror = mirror;
+        this.source = source;
+        this.starter = starter;
+        this.discovery = discovery;
+        this.syncs = syncs;
+        this.stops = stops;
+        this.outcomes = new CommandResults(mirror, source, leaders);
+    }
+
+    public void start(
+            List<String> topics,
+            List<String> exclude,
+            Set<Permit> permits,
+            CompletableFuture<List<TopicResult>> response) {
+        starter.start(
+                topics,
+                exclude,
+                permits,
+                results -> outcomes.started(results, response),
+                response::completeExceptionally);
+    }
+
+    public void pause(List<String> topics, List<String> exclude, CompletableFuture<List<TopicResult>> response) {
+        change(topics, exclude, Desired.PAUSED, response);
+    }
+
+    public void resume(List<String> topics, List<String> exclude, CompletableFuture<List<TopicResult>> response) {
+        change(topics, exclude, Desired.MIRRORING, response);
+    }
+
+    /** Realigns FAILED partitions. A topic without any is unchanged, which counts as success. */
+    public void recover(
+            List<String> words,
+            List<String> exclude,
+            Set<Permit> permits,
+            CompletableFuture<List<TopicResult>> response) {
+
+        if (source.isWrongCluster()) {
+            // The cluster id check failed, so it is repeated first.
+            source.recheckClusterId(
+                    () -> recoverNow(words, exclude, permits, response), response::completeExceptionally);
+            discovery.run();
+        } else {
+            recoverNow(words, exclude, permits, response);
+        }
+    }
+
+    private void recoverNow(
+            List<String> words,
+            List<String> exclude,
+            Set<Permit> permits,
+            CompletableFuture<List<TopicResult>> response) {
+        TopicSelection selected = TopicSelection.of(mirror, words, exclude);
+        List<TopicResult> results = new ArrayList<>(selected.refused());
+        List<String> toChange = new ArrayList<>();
+        for (LocalTopic topic : selected.topics()) {
+            if (topic.desired() == Desired.STOPPED) {
+                if (words.contains(topic.name())) {
+                    results.add(TopicResults.invalidState(topic.name(), "the topic is stopped"));
+                }
+                continue;
+            }
+            if (permits.contains(Permit.RECOPY) && topic.desired() == Desired.PAUSED) {
+                results.add(TopicResults.invalidState(
+                        topic.name(), "the topic is paused; resume it before using --recopy"));
+                continue;
+            }
+            toChange.add(topic.name());
+            boolean nothing = topic.desired() == Desired.PAUSED && !permits.contains(Permit.ACCEPT_CONFIG);
+            results.add(new TopicResult(
+                    topic.name(),
+                    Errors.NONE.code(),
+                    nothing
+                            ? "the topic is paused and was not changed; resume it, then recover any failed partitions"
+                            : null));
+        }
+        Map<String, Desired> desired = new TreeMap<>();
+        selected.topics().forEach(topic -> desired.put(topic.name(), topic.desired()));
+        List<String> toMirror = toChange.stream()
+                .filter(name -> desired.get(name) == Desired.MIRRORING)
+                .toList();
+
+        // Partitions read the permits from this metadata record when they align.
+        Set<Permit> stored = EnumSet.of(Permit.RECOVER);
+        stored.addAll(permits);
+        outcomes.stateEpochs(
+                toMirror,
+                before -> propose(toMirror, Desired.MIRRORING, stored, response, () -> {
+                    if (permits.contains(Permit.ACCEPT_CONFIG)) {
+                        syncs.acceptConfigs(toChange);
+                    }
+                    outcomes.await(toMirror, before, results, response);
+                }));
+    }
+
+    private void change(
+            List<String> words, List<String> exclude, Desired to, CompletableFuture<List<TopicResult>> response) {
+        TopicSelection selected = TopicSelection.of(mirror, words, exclude);
+        List<TopicResult> results = new ArrayList<>(selected.refused());
+        List<String> toChange = new ArrayList<>();
+        for (LocalTopic topic : selected.topics()) {
+            if (topic.desired() == Desired.STOPPED) {
+                if (words.contains(topic.name())) {
+                    results.add(TopicResults.invalidState(topic.name(), "the topic is stopped"));
+                }
+                continue;
+            }
+            String rule = to == Desired.MIRRORING ? mirror.config().exclude().excludedBy(topic.name()) : null;
+            if (rule != null && topic.desired() == Desired.PAUSED) {
+                results.add(new TopicResult(
+                        topic.name(),
+                        Errors.INVALID_REQUEST.code(),
+                        "the topic stays paused because it matches \"" + rule + "\" in topics.exclude"));
+                continue;
+            }
+            if (topic.desired() == to) {
+                String already = to == Desired.PAUSED ? "the topic was already paused" : "the topic was not paused";
+                results.add(new TopicResult(topic.name(), Errors.NONE.code(), already));
+            } else {
+                toChange.add(topic.name());
+                results.add(TopicResults.ok(topic.name()));
+            }
+        }
+        List<String> resumed = to == Desired.MIRRORING ? toChange : List.of();
+        propose(toChange, to, Set.of(), response, () -> outcomes.await(resumed, Map.of(), results, response));
+    }
+
+    public void stop(
+            List<String> words,
+            List<String> exclude,
+            Set<Permit> permits,
+            CompletableFuture<List<TopicResult>> response) {
+        stop(new StopRequest(words, exclude, permits, Drain.WAIT_MS), new ArrayList<>(), response);
+    }
+
+    /** @param warnings receives sentences for the operator before the answer completes */
+    public void stop(StopRequest request, List<String> warnings, CompletableFuture<List<TopicResult>> response) {
+        stops.stop(request, warnings, response);
+    }
+
+    private void propose(
+            List<String> topics,
+            Desired to,
+            Set<Permit> permits,
+            CompletableFuture<List<TopicResult>> response,
+            Runnable then) {
+        if (topics.isEmpty()) {
+            then.run();
+            return;
+        }
+        mirror.onLoop(
+                mirror.cluster().setDesired(mirror.name(), topics, to, permits),
+                done -> then.run(),
+                response::completeExceptionally);
+    }
+}

@@ -1,0 +1,334 @@
+package io.kagami.mirror.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.EpochFence;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceConfigs;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.sync.TopicOverrides;
+import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Resolves the names and patterns of a start, and creates each topic or checks the existing one. Used on the mirror's loop only. */
+final class TopicStarter {
+    /** Enough topics to amortize metadata writes and directory fsyncs. */
+    private static final int TOPICS_AT_ONCE = 128;
+    /** The first batch is small, so that mirroring begins while other topics are created. */
+    private static final int TOPICS_FIRST = 16;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLeaders leaders;
+    private final TopicOverrides overrides;
+
+    TopicStarter(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, SourceConfigs configs) {
+        this.mirror = mirror;
+        this.source = source;
+        this.leaders = leaders;
+        this.overrides = new TopicOverrides(mirror, configs);
+    }
+
+    /** Names the topic configs that could not be applied, newest last. The list is bounded. */
+    List<String> notes() {
+        return overrides.notes();
+    }
+
+    /** The start command. */
+    void start(
+            List<String> words,
+            List<String> exclude,
+            Set<Permit> permits,
+            Consumer<List<TopicResult>> done,
+            Consumer<Throwable> failed) {
+        source.topicsFor(
+                words,
+                metadata -> {
+                    List<TopicResult> refused = new ArrayList<>();
+                    List<String> names;
+                    try {
+                        names = resolve(words, exclude, metadata, refused);
+                    } catch (Refused e) {
+                        failed.accept(e);
+                        return;
+                    }
+                    startAll(names, metadata, permits, results -> {
+                        List<TopicResult> all = new ArrayList<>(results);
+                        all.addAll(refused);
+                        done.accept(all);
+                    });
+                },
+                failed);
+    }
+
+    private List<String> resolve(
+            List<String> words, List<String> exclude, ClusterMetadata metadata, List<TopicResult> refused) {
+        Map<String, Boolean> names = new LinkedHashMap<>();
+        TopicSelector taken = TopicSelection.selector(List.of(), exclude);
+        for (String word : words) {
+            boolean name = !word.equals(TopicSelector.ALL)
+                    && (metadata.topics().containsKey(word) || TopicSelector.plainName(word));
+            if (name) {
+                startByName(word, taken, metadata, names, refused);
+                continue;
+            }
+            TopicSelector pattern = TopicSelection.selector(List.of(word), exclude);
+            boolean any = false;
+            for (ClusterMetadata.Topic topic : metadata.topics().values()) {
+                if (topic.errorCode() == 0
+                        && !topic.internal()
+                        && pattern.matches(topic.name())
+                        && byPattern(topic.name())) {
+                    names.put(topic.name(), true);
+                    any = true;
+                }
+            }
+            if (!any && !word.equals(TopicSelector.ALL)) {
+                refused.add(new TopicResult(
+                        word,
+                        Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
+                        "no source topic matches this pattern. Excluded and stopped topics are "
+                                + "skipped; to start a stopped topic, give its full name"));
+            }
+        }
+        return List.copyOf(names.keySet());
+    }
+
+    private void startByName(
+            String name,
+            TopicSelector taken,
+            ClusterMetadata metadata,
+            Map<String, Boolean> names,
+            List<TopicResult> refused) {
+        String rule = mirror.config().exclude().excludedBy(name);
+        ClusterMetadata.Topic topic = metadata.topics().get(name);
+        if (rule != null) {
+            refused.add(new TopicResult(
+                    name, Errors.INVALID_REQUEST.code(), "the topic matches \"" + rule + "\" in topics.exclude"));
+        } else if (topic == null || topic.errorCode() != 0) {
+            Errors error = topic == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.forCode(topic.errorCode());
+            refused.add(new TopicResult(
+                    name,
+                    error.code(),
+                    "the source returned an error: " + error.message()
+                            + (error == Errors.TOPIC_AUTHORIZATION_FAILED
+                                    ? " Add ACLs that allow the mirror's principal READ and DESCRIBE_CONFIGS on it."
+                                    : "")));
+        } else if (taken.excludedBy(name) == null) {
+            names.put(name, true);
+        }
+    }
+
+    /** Patterns skip excluded topics, and stopped topics of any mirror, which clients may be writing to. */
+    private boolean byPattern(String topic) {
+        if (mirror.config().exclude().excludedBy(topic) != null) {
+            return false;
+        }
+        Optional<LocalTopic> local = mirror.cluster().topic(topic);
+        return local.isEmpty() || local.get().mirror() == null || local.get().desired() != Desired.STOPPED;
+    }
+
+    /** Starts the topics, a few at a time; {@code done} gets one result each. */
+    void startAll(List<String> names, ClusterMetadata metadata, Set<Permit> permits, Consumer<List<TopicResult>> done) {
+        if (names.isEmpty()) {
+            done.accept(List.of());
+            return;
+        }
+        source.mirrors().paths(reported -> {
+            List<TopicResult> refused = new ArrayList<>();
+            List<String> clear = new ArrayList<>();
+            for (String name : names) {
+                Optional<Failure> loop = source.mirrors().loop(name);
+                if (!reported.ok()) {
+                    refused.add(new TopicResult(
+                            name,
+                            Errors.NETWORK_EXCEPTION.code(),
+                            "the check for a mirroring loop could not be completed: " + reported.failure()));
+                } else if (loop.isPresent()) {
+                    refused.add(new TopicResult(
+                            name, Errors.INVALID_REQUEST.code(), loop.get().text()));
+                } else {
+                    clear.add(name);
+                }
+            }
+            startClear(clear, metadata, permits, results -> {
+                refused.addAll(results);
+                done.accept(refused);
+            });
+        });
+    }
+
+    private void startClear(
+            List<String> names, ClusterMetadata metadata, Set<Permit> permits, Consumer<List<TopicResult>> done) {
+        if (names.isEmpty()) {
+            done.accept(List.of());
+            return;
+        }
+        overrides.read(names, byTopic -> new Batch(names, metadata, byTopic, permits, done).more());
+    }
+
+    /** Starts at most {@link #TOPICS_AT_ONCE} topics concurrently. */
+    private final class Batch {
+        private final Deque<String> left;
+        private final ClusterMetadata metadata;
+        private final Map<String, TopicOverrides.Initial> configs;
+        private final Consumer<List<TopicResult>> done;
+        private final List<TopicResult> results = new ArrayList<>();
+        private final Set<Permit> permits;
+        private final int all;
+        private int running;
+
+        Batch(
+                List<String> names,
+                ClusterMetadata metadata,
+                Map<String, TopicOverrides.Initial> configs,
+                Set<Permit> permits,
+                Consumer<List<TopicResult>> done) {
+            this.left = new ArrayDeque<>(names);
+            this.all = names.size();
+            this.metadata = metadata;
+            this.configs = configs;
+            this.permits = permits;
+            this.done = done;
+        }
+
+        void more() {
+            int most = results.size() < TOPICS_FIRST ? TOPICS_FIRST : TOPICS_AT_ONCE;
+            while (running < most && !left.isEmpty()) {
+                running++;
+                String name = left.poll();
+                mirror.executor()
+                        .post(() -> startOne(
+                                metadata.topics().get(name), configs.get(name).overrides(), permits, this::finished));
+            }
+        }
+
+        private void finished(TopicResult result) {
+            String notes = Stream.of(
+                            result.errorMessage(),
+                            configs.get(result.topic()).warning(),
+                            ExcludedTopics.isVendorTopic(mirror.config(), result.topic())
+                                    ? ExcludedTopics.VENDOR_ADVICE
+                                    : null)
+                    .filter(Objects::nonNull)
+                    .collect(Collectors.joining("; "));
+            results.add(
+                    result.errorCode() != 0 || notes.isEmpty()
+                            ? result
+                            : new TopicResult(result.topic(), (short) 0, notes));
+            running--;
+            if (results.size() == all) {
+                done.accept(results);
+            } else {
+                more();
+            }
+        }
+    }
+
+    private void startOne(
+            ClusterMetadata.Topic topic, Map<String, String> configs, Set<Permit> permits, Consumer<TopicResult> done) {
+        Optional<LocalTopic> local = mirror.cluster().topic(topic.name());
+        if (local.isEmpty()) {
+            create(topic, configs, permits.contains(Permit.DRY_RUN), done);
+            return;
+        }
+        LocalTopic destination = local.get();
+        if (destination.mirror() != null && destination.desired() != Desired.STOPPED) {
+            if (!destination.mirror().equals(mirror.name())) {
+                done.accept(new TopicResult(
+                        topic.name(),
+                        MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR.code(),
+                        "the topic belongs to mirror " + destination.mirror()));
+            } else if (destination.desired() == Desired.PAUSED) {
+                done.accept(TopicResults.invalidState(topic.name(), "the topic is paused; use --resume"));
+            } else if (permits.contains(Permit.RECOPY)) {
+                done.accept(TopicResults.invalidState(
+                        topic.name(),
+                        "the topic is already mirrored; to copy it again, run kagami mirrors --recover --mirror "
+                                + mirror.name() + " --topics " + topic.name() + " --recopy"));
+            } else {
+                done.accept(new TopicResult(
+                        topic.name(),
+                        (short) 0,
+                        permits.contains(Permit.DRY_RUN) ? "the topic is already mirrored" : null));
+            }
+            return;
+        }
+        Uuid known = destination.sourceTopicId() == null
+                        || destination.sourceTopicId().equals(Uuid.ZERO_UUID)
+                ? destination.topicId()
+                : destination.sourceTopicId();
+        boolean wasMirrored = destination.mirror() != null;
+        if (!topic.topicId().equals(known) && !(topic.topicId().equals(Uuid.ZERO_UUID) && wasMirrored)) {
+            done.accept(new TopicResult(
+                    topic.name(),
+                    Errors.INCONSISTENT_TOPIC_ID.code(),
+                    "a destination topic with this name exists with ID " + destination.topicId()
+                            + ", but the source topic has ID " + topic.topicId()
+                            + ". To mirror the source topic from the beginning, delete the "
+                            + "destination topic first (kafka-topics --delete)"));
+            return;
+        }
+        new ExistingTopicCheck(mirror, source, leaders, topic, destination, permits, done).begin();
+    }
+
+    private void create(
+            ClusterMetadata.Topic topic, Map<String, String> configs, boolean dryRun, Consumer<TopicResult> done) {
+        Map<Integer, Integer> epochs = new HashMap<>();
+        for (PartitionInfo info : topic.partitions()) {
+            String refusal = EpochFence.refusal(info.leaderEpoch());
+            if (refusal != null) {
+                done.accept(new TopicResult(topic.name(), Errors.INVALID_REQUEST.code(), refusal));
+                return;
+            }
+            epochs.put(info.partition(), EpochFence.initial(info.leaderEpoch()));
+        }
+        if (dryRun) {
+            done.accept(new TopicResult(
+                    topic.name(),
+                    (short) 0,
+                    "would be created with " + epochs.size() + (epochs.size() == 1 ? " partition" : " partitions")
+                            + (configs.isEmpty() ? "" : " and the configs " + configs)));
+            return;
+        }
+        mirror.onLoop(
+                mirror.cluster().createMirrorTopic(mirror.name(), topic.name(), topic.topicId(), epochs, configs),
+                created -> done.accept(TopicResults.ok(topic.name())),
+                failure -> done.accept(
+                        startedMeanwhile(topic)
+                                ? TopicResults.ok(topic.name())
+                                : TopicResults.failed(topic.name(), failure)));
+    }
+
+    /** Discovery and a start command may race to create a topic; both then succeed. */
+    private boolean startedMeanwhile(ClusterMetadata.Topic topic) {
+        return mirror.cluster()
+                .topic(topic.name())
+                .filter(destination ->
+                        mirror.name().equals(destination.mirror()) && destination.desired() == Desired.MIRRORING)
+                .filter(destination -> destination.sourceTopicId().equals(topic.topicId()))
+                .isPresent();
+    }
+}

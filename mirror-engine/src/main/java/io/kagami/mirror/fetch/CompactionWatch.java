@@ -1,0 +1,205 @@
+package io.kagami.mirror.fetch;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Completeness;
+import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.LedgerEntry.Kind;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.SyncedOffsets;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects that a compacted topic was not fetched for longer than the source keeps tombstones, and records that in the ledger before appending. The time
+ * at which each partition was last caught up is stored periodically, so that a restart hides no gap. Used on the mirror's loop only.
+ */
+final class CompactionWatch {
+    static final String SUSPECT = "the partition may contain deleted keys because it was not fetched for longer than "
+            + "delete.retention.ms; use --recover --recopy to copy it again";
+
+    private static final Logger LOG = LoggerFactory.getLogger(CompactionWatch.class);
+    private static final String RETENTION = "delete.retention.ms";
+    /** The stored time may lag by the tombstone retention divided by this. */
+    private static final int STALE_PART = 20;
+    /** Responses less than this apart count as continuous fetching. */
+    private static final long PAUSE_MS = 500;
+
+    private final MirrorContext mirror;
+    private final FetcherPool fetchers;
+
+    /** What is known about missed tombstones in one partition. */
+    static final class State {
+        /** When the partition was last complete, unless it has caught up since. */
+        private Completeness complete = Completeness.UNKNOWN;
+        /** The time that was last stored. */
+        private long storedMs;
+        /** Whether a response was checked for a gap since the partition was assigned to its fetcher. */
+        private boolean gapChecked;
+        /** Whether nothing was appended since a gap was written to the ledger. */
+        private boolean gapWritten;
+        /** Whether the copy began with an empty log and has not caught up yet. */
+        private boolean firstCopy;
+
+        boolean suspect() {
+            return complete.suspect();
+        }
+
+        void onUnassigned() {
+            gapChecked = false;
+        }
+
+        /** A first copy may take any time: only periods without fetching count as a gap. */
+        void onFetched(boolean caughtUp, long atMs) {
+            firstCopy &= !caughtUp;
+            if (firstCopy) {
+                complete = complete.at(atMs);
+            }
+        }
+
+        void completeAtIfUnknown(long atMs) {
+            if (complete.atMs() == 0) {
+                complete = complete.at(atMs);
+            }
+        }
+    }
+
+    CompactionWatch(MirrorContext mirror, FetcherPool fetchers) {
+        this.mirror = mirror;
+        this.fetchers = fetchers;
+    }
+
+    private static SyncedOffsets.Key key(PartitionFetch part) {
+        return SyncedOffsets.Key.ofCompleteness(part.id().topicId(), part.id().partition());
+    }
+
+    /** Loads the partition's stored time. */
+    void begin(PartitionFetch part) {
+        mirror.synced()
+                .last(mirror.name(), key(part))
+                .ifPresent(number -> part.compaction().complete = Completeness.of(number));
+    }
+
+    /**
+     * Returns true if the batches must be fetched again after a ledger entry is written.
+     *
+     * @param previousResponseAtMs time of the previous response on this connection, or -1
+     */
+    boolean holdsBack(PartitionFetch part, Position at, long previousResponseAtMs) {
+        long nowMs = mirror.executor().nowMs();
+        boolean continuous = part.compaction().gapChecked && nowMs - previousResponseAtMs < PAUSE_MS;
+        if (continuous || !mirror.compacted(part.id().topic())) {
+            return false;
+        }
+        part.compaction().gapChecked = true;
+        boolean written = part.compaction().gapWritten;
+        part.compaction().gapWritten = false; // applies to one response only
+        if (at.startOffset() == at.endOffset()) {
+            part.compaction().complete = new Completeness(nowMs, false); // an empty log has no stale keys
+            part.compaction().firstCopy = true;
+            store(Map.of(part, part.compaction().complete));
+            return false;
+        }
+        Completeness since = part.compaction().complete.at(part.caughtUpAtMs());
+        if (since.atMs() == 0) {
+            part.compaction().complete = since.at(nowMs);
+            return false;
+        }
+        if (written || !since.gap(nowMs, retentionMs(part))) {
+            return false; // refetching may outlast the retention, but is no new gap
+        }
+        declare(part, at, since, nowMs);
+        return true;
+    }
+
+    private long retentionMs(PartitionFetch part) {
+        String topic = part.id().topic();
+        String value = mirror.cluster()
+                .configs(topic)
+                .getOrDefault(RETENTION, mirror.cluster().configDefault(RETENTION));
+        return value == null ? Long.MAX_VALUE : Long.parseLong(value.trim());
+    }
+
+    private void declare(PartitionFetch part, Position at, Completeness since, long nowMs) {
+        long action = part.owner().action();
+        Completeness now = new Completeness(nowMs, true);
+        LedgerEntry entry = new LedgerEntry(
+                nowMs,
+                mirror.name(),
+                part.id().topic(),
+                part.id().topicId(),
+                part.id().partition(),
+                Kind.COMPACTION_GAP,
+                at.endOffset(),
+                Math.max(at.endOffset(), part.sourceEnd() - 1),
+                at.lastBatchEpoch(),
+                -1,
+                "the topic is compacted and this partition had not caught up since "
+                        + Instant.ofEpochMilli(since.atMs()) + ", longer than " + RETENTION + " (" + retentionMs(part)
+                        + "): keys deleted on the source in that time may remain on the destination until the topic is recopied",
+                null);
+        part.assignment().suspend();
+        fetchers.detach(part);
+        mirror.onLoop(
+                mirror.ledger().add(entry).thenCompose(written -> put(Map.of(part, now))),
+                stored -> {
+                    part.compaction().complete = now;
+                    part.compaction().gapWritten = true;
+                    part.assignment().resume();
+                    LOG.atWarn()
+                            .addKeyValue("mirror", mirror.name())
+                            .addKeyValue("topic", part.id().topic())
+                            .addKeyValue("partition", part.id().partition())
+                            .addKeyValue("since", Instant.ofEpochMilli(since.atMs()))
+                            .log("A compacted partition may contain keys that were deleted on the source");
+                    fetchers.attach(part);
+                },
+                failure -> {
+                    part.assignment().resume();
+                    if (part.owner().action() == action) {
+                        part.owner()
+                                .note("a compaction gap could not be written to the ledger: " + Texts.reason(failure));
+                        fetchers.leaderError(part, false); // retries with backoff
+                    } else {
+                        fetchers.attach(part);
+                    }
+                });
+    }
+
+    /** Stores the times that have advanced significantly. Called at each metadata refresh. */
+    void store(Collection<PartitionFetch> parts) {
+        Map<PartitionFetch, Completeness> changed = new HashMap<>();
+        for (PartitionFetch part : parts) {
+            if (part.compaction().gapChecked && mirror.compacted(part.id().topic())) {
+                part.recordIdleProgress();
+                Completeness now = part.compaction().complete.at(part.caughtUpAtMs());
+                if (now.atMs() - part.compaction().storedMs > retentionMs(part) / STALE_PART) {
+                    changed.put(part, now);
+                }
+            }
+        }
+        store(changed);
+    }
+
+    private void store(Map<PartitionFetch, Completeness> changed) {
+        if (changed.isEmpty()) {
+            return;
+        }
+        changed.forEach((part, now) -> part.compaction().storedMs = now.atMs());
+        mirror.onLoop(put(changed), done -> {}, failure -> {
+            // The next refresh retries. Until then, a restart may overestimate a gap.
+            changed.keySet().forEach(part -> part.compaction().storedMs = 0);
+        });
+    }
+
+    private CompletionStage<Void> put(Map<PartitionFetch, Completeness> changed) {
+        Map<SyncedOffsets.Key, Long> numbers = new HashMap<>();
+        changed.forEach((part, now) -> numbers.put(key(part), now.toNumber()));
+        return mirror.synced().put(mirror.name(), numbers);
+    }
+}

@@ -1,0 +1,541 @@
+package io.kagami.mirror.fetch;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.AnswerSize;
+import io.kagami.mirror.core.ByteRate;
+import io.kagami.mirror.core.FetchPlan;
+import io.kagami.mirror.core.FetchSession;
+import io.kagami.mirror.core.FetchSession.Plan;
+import io.kagami.mirror.core.FetchSession.Slot;
+import io.kagami.mirror.source.FetchRequests;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.codec.MalformedFrame;
+import io.kagami.protocol.records.RecordSlices;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetches many partitions from one source broker as a consumer, over one connection and fetch session. At most one request is in flight while one
+ * response is being appended. A lost connection fails no partition and is retried indefinitely. Used on the mirror's loop only.
+ */
+final class SourceFetcher {
+    private static final Logger LOG = LoggerFactory.getLogger(SourceFetcher.class);
+    private static final short FETCH = 1;
+    private static final int UNAPPENDED_RESPONSES_MAX = 1;
+    private static final int THROTTLE_MAX_MS = 60_000;
+    private static final int YIELD_MS = 100;
+    private static final String SOURCE_QUOTA = "throttled by a source quota";
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final Listener listener;
+    private final int node;
+    private final FetchConnector connector;
+    private final ByteRate rate;
+    private final FlightBudget budget;
+    private final FetchSession<SourceKey> session = new FetchSession<>();
+    private final Map<SourceKey, PartitionFetch> parts = new HashMap<>();
+    private final Map<Uuid, String> names = new HashMap<>();
+    private int withoutId;
+
+    /** One of these partitions caused an oversized response. Each is requested alone once. */
+    private final Set<SourceKey> suspects = new LinkedHashSet<>();
+    /** Partitions whose topic id and log have not been compared with this leader's. */
+    private final Set<PartitionFetch> uncompared = new LinkedHashSet<>();
+    /** The only partition of the request in flight, or null. */
+    private SourceKey alone;
+
+    private Connection connection;
+    private int versionMax;
+    private boolean sessionById;
+    private boolean inFlight;
+    private boolean paused;
+    /** The timer that ends the pause. */
+    private MirrorExecutor.Cancel pauseTimer = () -> {};
+    /** Whether the pause is due to Kagami's own throttle. */
+    private boolean paced;
+
+    private int unappended;
+    private boolean waitingForBudget;
+    private boolean pumpPosted;
+    private final AnswerSize size = new AnswerSize();
+    /** The quota or throttle that limits fetching, or null. */
+    private String slowedBy;
+
+    /** Partitions that no response has reported since they were added. */
+    private final Set<PartitionFetch> unreported = new LinkedHashSet<>();
+
+    private long measuredAtMs = -1;
+    private long measuredBeforeMs = -1;
+    private long requestedAtMs = -1;
+    private boolean throttled;
+
+    private long respondedAtMs = -1;
+    private long previousResponseAtMs = -1;
+    private boolean closed;
+
+    /** Handles responses and errors. */
+    interface Listener {
+        /** Handles one partition of a current response. To keep its data, retain the buffer. */
+        void onPartition(
+                SourceFetcher from,
+                PartitionFetch part,
+                Slot requested,
+                FetchResponseData.PartitionData data,
+                ResponseBuffer buffer);
+
+        /** The broker's Fetch version has no topic ids and may not detect divergence, so these partitions must be compared before they are fetched. */
+        void onUncompared(List<PartitionFetch> parts);
+
+        /** The connection failed or was lost, and is retried. */
+        void onLost(SourceFetcher from, Throwable why);
+
+        /** The response exceeds the size limit even when the partition is requested alone. */
+        void onTooLarge(PartitionFetch part, String text);
+
+        /** The broker cannot be fetched from, so all its partitions fail. */
+        void onUnusable(SourceFetcher from, String text);
+    }
+
+    /** @param rate common to all connections of the mirror */
+    SourceFetcher(
+            MirrorContext mirror,
+            SourceCluster source,
+            int node,
+            ByteRate rate,
+            FlightBudget budget,
+            Listener listener) {
+        this.budget = budget;
+        this.rate = rate;
+        this.mirror = mirror;
+        this.source = source;
+        this.node = node;
+        this.listener = listener;
+        this.connector = new FetchConnector(mirror.executor(), source, node);
+        this.versionMax = source.fetchVersionMax();
+        budget.join();
+    }
+
+    int node() {
+        return node;
+    }
+
+    /** Null while disconnected. */
+    Connection connection() {
+        return connection;
+    }
+
+    boolean connected() {
+        return connection != null && connection.open();
+    }
+
+    /** Whether the session identifies topics by name instead of by id. */
+    boolean byName() {
+        return !sessionById;
+    }
+
+    /** Since when and why the broker does not respond, or null. */
+    String trouble() {
+        return connector.trouble();
+    }
+
+    /** The quota or throttle that limits fetching, or null. */
+    String slowedBy() {
+        return slowedBy;
+    }
+
+    /** The time of the last response; -1 before the first. */
+    long respondedAtMs() {
+        return respondedAtMs;
+    }
+
+    /** The time of the response before the last. */
+    long previousResponseAtMs() {
+        return previousResponseAtMs;
+    }
+
+    /**
+     * When the last request was sent whose response covered the whole session; -1 before the first. The source read its high watermarks after that time.
+     */
+    long measuredAtMs() {
+        return measuredAtMs;
+    }
+
+    /** The value of {@link #measuredAtMs} before the response that is being processed. */
+    long measuredBeforeMs() {
+        return measuredBeforeMs;
+    }
+
+    /** When the request was sent whose response is being processed. */
+    long requestedAtMs() {
+        return requestedAtMs;
+    }
+
+    /** Whether the last response was empty because of a quota (KIP-219). */
+    boolean throttled() {
+        return throttled;
+    }
+
+    boolean isEmpty() {
+        return parts.isEmpty();
+    }
+
+    Collection<PartitionFetch> parts() {
+        return List.copyOf(parts.values());
+    }
+
+    void add(PartitionFetch part, Slot slot) {
+        if (parts.put(part.sourceKey(), part) == null) {
+            if (part.sourceKey().topicId().equals(Uuid.ZERO_UUID)) {
+                withoutId++;
+            } else {
+                names.put(part.sourceKey().topicId(), part.sourceKey().topic());
+            }
+        }
+        session.put(part.sourceKey(), slot);
+        if (!part.assignment().takeComparison(slot.leaderEpoch())) {
+            uncompared.add(part);
+        }
+
+        unreported.add(part);
+        pumpSoon();
+    }
+
+    /** Sets the position for the next request. */
+    void move(PartitionFetch part, Slot slot) {
+        session.put(part.sourceKey(), slot);
+    }
+
+    /** The leader epoch in the partition's requests, or -1 if this fetcher does not have it. */
+    int epochOf(PartitionFetch part) {
+        Slot slot = session.slot(part.sourceKey());
+        return slot == null ? -1 : slot.leaderEpoch();
+    }
+
+    void remove(PartitionFetch part) {
+        if (parts.remove(part.sourceKey()) != null && part.sourceKey().topicId().equals(Uuid.ZERO_UUID)) {
+            withoutId--;
+        }
+        session.remove(part.sourceKey());
+        unreported.remove(part);
+        pumpSoon();
+    }
+
+    void close() {
+        if (!closed) {
+            budget.leave();
+            connector.close();
+            if (connected() && session.id() != 0) {
+                source.closeFetchSession(node, session.id());
+            }
+        }
+        closed = true;
+        parts.clear();
+        if (connection != null) {
+            connection.close();
+        }
+    }
+
+    private void pumpSoon() {
+        if (!pumpPosted) {
+            pumpPosted = true;
+            mirror.executor().post(() -> {
+                pumpPosted = false;
+                pump();
+            });
+        }
+    }
+
+    private void pump() {
+        if (closed
+                || inFlight
+                || paused
+                || connector.busy()
+                || parts.isEmpty()
+                || unappended > UNAPPENDED_RESPONSES_MAX) {
+            return;
+        }
+        if (connection == null) {
+            connector.connect(this::onConnected, text -> listener.onUnusable(this, text), why -> lost(null, why));
+            return;
+        }
+        if (waitingForBudget) {
+            return;
+        }
+        if (source.probes().needsQuota(node)) {
+            slowedBy = SOURCE_QUOTA;
+            pauseFor(YIELD_MS);
+            return;
+        }
+        if (versionMax != source.fetchVersionMax()) {
+            versionMax = source.fetchVersionMax();
+            session.reset();
+            uncompared.addAll(parts.values());
+        }
+        int supportedVersion = Math.min(versionMax, connection.version(FETCH).orElse(FetchRequests.VERSION_MIN));
+        if (!uncompared.isEmpty()) {
+            List<PartitionFetch> some = List.copyOf(uncompared);
+            uncompared.clear();
+            if (supportedVersion < FetchRequests.BY_ID) {
+                listener.onUncompared(some.stream()
+                        .filter(part -> parts.get(part.sourceKey()) == part)
+                        .toList());
+                pumpSoon(); // for the remaining partitions
+                return;
+            }
+        }
+        long nowMs = mirror.executor().elapsedMs();
+        long wait = Math.max(rate.delayMs(nowMs), budget.delayMs(nowMs));
+        if (wait > 0) {
+            slowedBy = "throttled by throttle.rate or mirror.replication.throttled.rate";
+            pauseFor(Math.min(wait, THROTTLE_MAX_MS));
+            paced = true;
+            return;
+        }
+        FetchPlan.Limits most = mirror.config().fetch();
+        FetchPlan.Limits limits = FetchPlan.within(
+                most, Math.min(size.within(most.responseBytes()), Math.min(rate.burst(), budget.burst())));
+        long granted = budget.take(FetchPlan.shareMin(limits), limits.responseBytes(), this::budgetIsBack);
+        if (granted == 0) {
+            waitingForBudget = true;
+            return;
+        }
+        boolean byId = withoutId == 0 && supportedVersion >= FetchRequests.BY_ID;
+        int version = byId ? supportedVersion : Math.min(supportedVersion, FetchRequests.BY_ID - 1);
+        if (byId != sessionById) {
+            session.reset(); // a session is by name or by id, never both
+            sessionById = byId;
+        }
+        suspects.retainAll(parts.keySet());
+        alone = suspects.isEmpty() ? null : suspects.iterator().next();
+        Plan<SourceKey> plan = alone == null ? session.next() : session.alone(alone);
+        FetchRequestData request =
+                FetchRequests.of(plan, FetchPlan.within(limits, granted), version, source::fencingEpoch);
+        if (alone != null) {
+            request.setMaxWaitMs(0); // do not delay the other partitions
+        }
+        inFlight = true;
+        requestedAtMs = mirror.executor().nowMs();
+        Connection used = connection;
+        int timeoutMs = mirror.config().fetchTimeoutMs();
+        mirror.onLoop(
+                used.send(request, version),
+                reply -> {
+                    size.answered(reply.sizeInBytes(), mirror.executor().elapsedMs() - nowMs, timeoutMs);
+                    onResponse(used, plan, granted, nowMs, reply);
+                },
+                failure -> {
+                    if (mirror.executor().elapsedMs() - nowMs >= timeoutMs) {
+                        size.timedOut(request.maxBytes());
+                    }
+                    budget.give(granted);
+                    lost(used, failure);
+                });
+    }
+
+    private void budgetIsBack() {
+        mirror.executor().post(() -> {
+            waitingForBudget = false;
+            pump();
+        });
+    }
+
+    private void onResponse(Connection used, Plan<SourceKey> plan, long granted, long sentAtMs, Reply reply) {
+        long nowMs = mirror.executor().elapsedMs();
+        rate.spend(reply.sizeInBytes(), nowMs);
+        budget.received(reply.sizeInBytes(), nowMs);
+        long more = reply.sizeInBytes() - granted;
+        if (more > 0) {
+            budget.takeMore(more);
+        }
+        // The unused part of the grant is returned immediately.
+        long held = more > 0 ? granted + more : reply.sizeInBytes();
+        if (held < granted) {
+            budget.give(granted - held);
+        }
+        ResponseBuffer buffer = new ResponseBuffer(
+                reply, () -> budget.give(held), () -> mirror.executor().post(this::appended));
+        unappended++;
+        try {
+            if (used != connection || closed) {
+                return;
+            }
+            inFlight = false;
+            suspects.remove(alone);
+            connector.succeeded();
+            previousResponseAtMs = respondedAtMs;
+            respondedAtMs = mirror.executor().nowMs();
+            source.reachable();
+            FetchResponseData body = (FetchResponseData) reply.body();
+            if (body.errorCode() != 0) {
+                onSessionError(Errors.forCode(body.errorCode()));
+                return;
+            }
+            session.onAnswer(body.sessionId());
+            source.learn(body.nodeEndpoints());
+            measuredBeforeMs = measuredAtMs;
+            boolean anyRecords = false;
+            for (FetchResponseData.FetchableTopicResponse topic : body.responses()) {
+                String name = topic.topicId().equals(Uuid.ZERO_UUID) ? topic.topic() : names.get(topic.topicId());
+                for (FetchResponseData.PartitionData data : topic.partitions()) {
+                    boolean records =
+                            data.records() != null && RecordSlices.of(data).remaining() > 0;
+                    anyRecords |= records;
+                    if (!records && data.errorCode() == 0 && data.preferredReadReplica() >= 0) {
+                        source.onRedirect();
+                    }
+                    onPartition(plan, name, topic.topicId(), data, buffer);
+                }
+            }
+            throttled = body.throttleTimeMs() > 0 && body.responses().isEmpty();
+            if (!throttled && alone == null) {
+                measuredAtMs = requestedAtMs;
+                requestUnreported(plan);
+            }
+            slowedBy = body.throttleTimeMs() > 0 ? SOURCE_QUOTA : null;
+            if (body.throttleTimeMs() > 0) {
+                pauseFor(Math.min(body.throttleTimeMs(), THROTTLE_MAX_MS));
+            } else if (source.redirects() && !anyRecords) {
+                // A redirecting leader responds without waiting.
+                pauseFor(Math.max(0, sentAtMs + mirror.config().fetch().waitMs() - nowMs));
+            }
+        } finally {
+            buffer.walked();
+            pump();
+        }
+    }
+
+    private void onPartition(
+            Plan<SourceKey> plan, String name, Uuid id, FetchResponseData.PartitionData data, ResponseBuffer buffer) {
+        if (name == null) {
+            return; // removed meanwhile
+        }
+        // A response by name has no topic id, but the session has only one id per name.
+        SourceKey key = new SourceKey(name, id, data.partitionIndex());
+        if (!parts.containsKey(key) && id.equals(Uuid.ZERO_UUID)) {
+            key = new SourceKey(name, source.topicId(name), data.partitionIndex());
+        }
+        Slot requested = session.asked(key, plan.number());
+        PartitionFetch part = parts.get(key);
+        if (requested != null && part != null) {
+            listener.onPartition(this, part, requested, data, buffer);
+        }
+    }
+
+    /** An incremental response omits an unchanged partition that was removed and added again. Only a full fetch tells its high watermark. */
+    private void requestUnreported(Plan<SourceKey> plan) {
+        unreported.removeIf(part -> part.assignment().responded());
+        if (unreported.removeIf(part -> session.asked(part.sourceKey(), plan.number()) != null) && !plan.full()) {
+            session.reset();
+        }
+    }
+
+    private void appended() {
+        unappended--;
+        pump();
+    }
+
+    private void onSessionError(Errors error) {
+        if (error == Errors.FETCH_SESSION_ID_NOT_FOUND) {
+            session.evicted();
+        } else {
+            session.reset();
+        }
+        boolean sessionOnly = error == Errors.FETCH_SESSION_ID_NOT_FOUND
+                || error == Errors.INVALID_FETCH_SESSION_EPOCH
+                || error == Errors.FETCH_SESSION_TOPIC_ID_ERROR;
+        mirror.meters().fetchError(error.name());
+        if (!sessionOnly) {
+            LOG.atWarn()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("sourceBroker", node)
+                    .addKeyValue("error", error)
+                    .log("The source broker rejected a fetch request");
+            pauseFor(mirror.config().fetchBackoffMs());
+        }
+    }
+
+    /** Pauses requests after throttling or an error. */
+    private void pauseFor(long delayMs) {
+        pauseTimer.cancel();
+        paused = true;
+        paced = false;
+        pauseTimer = mirror.executor().after(delayMs, () -> {
+            paused = false;
+            pump();
+        });
+    }
+
+    /** Ends a pause that was computed for the previous throttle. */
+    void rateChanged() {
+        if (paused && paced) {
+            pauseTimer.cancel();
+            paused = false;
+            pumpSoon();
+        }
+    }
+
+    private void onConnected(Connection made) {
+        connection = made;
+        session.reset();
+        made.closed().whenComplete((why, bug) -> mirror.executor().post(() -> lost(made, why)));
+        pump();
+    }
+
+    private static boolean malformed(Throwable why) {
+        for (Throwable t = why; t != null; t = t.getCause()) {
+            if (t instanceof MalformedFrame) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Finds the cause of an oversized response: a partition fails only if it was requested alone. */
+    private void suspect(Throwable why) {
+        PartitionFetch culprit =
+                alone == null && parts.size() == 1 ? parts.values().iterator().next() : parts.get(alone);
+        if (culprit == null) {
+            suspects.addAll(parts.keySet());
+            return;
+        }
+        suspects.remove(culprit.sourceKey());
+        listener.onTooLarge(
+                culprit,
+                "the fetch response for this partition alone is too large: " + Texts.reason(why)
+                        + " (mirror.fetch.hard.max.bytes)");
+    }
+
+    private void lost(Connection which, Throwable why) {
+        if (closed || which != connection) {
+            return;
+        }
+        if (connection != null) {
+            connection.close();
+        }
+        if (inFlight && malformed(why)) {
+            suspect(why);
+        }
+        connection = null;
+        inFlight = false;
+        session.reset();
+        uncompared.addAll(parts.values());
+        listener.onLost(this, why);
+        connector.backOff(why, this::pump);
+    }
+}

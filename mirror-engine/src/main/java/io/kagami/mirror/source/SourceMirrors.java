@@ -1,0 +1,190 @@
+package io.kagami.mirror.source;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.KnownCommon.Memory;
+import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.LoopRules;
+import io.kagami.mirror.core.LoopRules.View;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirroredCut;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.PrivateMessage;
+import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.UnsupportedApi;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Reads the source's own mirrors: the origins of its topics, and where its mirrors from this cluster stopped. A source without DescribeClusterMirrors
+ * has none. Lookups from one task are batched. Used on the mirror's loop only.
+ */
+public final class SourceMirrors {
+    private static final int TOPICS_PER_REQUEST = 500;
+    /** A request is retried, because a disconnect does not prove that the source has no mirrors. */
+    private static final int ATTEMPTS = 3;
+
+    private static final long RETRY_MS = 100;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final List<Pending> requested = new ArrayList<>();
+    private boolean flushing;
+    /** By topic, from the last response. */
+    private Map<String, View> views = Map.of();
+
+    private record Pending(Set<Uuid> topicIds, Consumer<Response> then) {}
+
+    private record Key(Uuid topicId, int partition) {}
+
+    /**
+     * @param failure why the request failed, or null
+     * @param hasMirrors false if the source does not support mirrors
+     * @param topics the source's mirror topics, by name
+     */
+    public record Response(
+            String failure,
+            boolean hasMirrors,
+            Map<Key, LastPosition> positions,
+            Map<Key, Cuts> cuts,
+            Map<String, View> topics) {
+        public boolean ok() {
+            return failure == null;
+        }
+
+        /** Where the source's mirror of this partition from this cluster stopped, and the source's truncations. */
+        public Memory memory(Uuid topicId, int partition) {
+            Key key = new Key(topicId, partition);
+            return new Memory(Optional.ofNullable(positions.get(key)), cuts.getOrDefault(key, Cuts.NONE));
+        }
+
+        private static Response failed(String why) {
+            return new Response(why, true, Map.of(), Map.of(), Map.of());
+        }
+    }
+
+    SourceMirrors(MirrorContext mirror, SourceCluster source) {
+        this.mirror = mirror;
+        this.source = source;
+    }
+
+    /** {@code then} runs once, in a later task, when {@link #loop} already reflects the response. */
+    public void positions(List<Uuid> topicIds, Consumer<Response> then) {
+        requested.add(new Pending(Set.copyOf(topicIds), then));
+        if (!flushing) {
+            flushing = true;
+            mirror.executor().post(this::flush);
+        }
+    }
+
+    /** As {@link #positions}, without positions. */
+    public void paths(Consumer<Response> then) {
+        positions(List.of(), then);
+    }
+
+    /** The mirror loop that this topic would close, according to the last response. */
+    public Optional<Failure> loop(String topic) {
+        return LoopRules.judge(topic, mirror.cluster().clusterId(), source.pinned(), views.get(topic));
+    }
+
+    /** The clusters that the topic's records pass through, according to the last response; empty before the source is pinned. */
+    public List<String> path(String topic) {
+        String from = source.pinned();
+        return from == null ? List.of() : LoopRules.path(mirror.cluster().clusterId(), from, views.get(topic));
+    }
+
+    private void flush() {
+        flushing = false;
+        List<Pending> all = List.copyOf(requested);
+        requested.clear();
+        List<Pending> some = new ArrayList<>();
+        Set<Uuid> ids = new HashSet<>();
+        for (Pending one : all) {
+            if (!some.isEmpty() && ids.size() + one.topicIds().size() > TOPICS_PER_REQUEST) {
+                send(List.copyOf(some), List.copyOf(ids), 1);
+                some.clear();
+                ids.clear();
+            }
+            some.add(one);
+            ids.addAll(one.topicIds());
+        }
+        send(List.copyOf(some), List.copyOf(ids), 1);
+    }
+
+    private void send(List<Pending> some, List<Uuid> ids, int attempt) {
+        DescribeClusterMirrorsRequest request = new DescribeClusterMirrorsRequest(
+                List.of(), false, ids.isEmpty() ? null : mirror.cluster().clusterId(), ids);
+        source.sendToAny(
+                PrivateMessages.request(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, request),
+                reply -> respond(some, read(reply)),
+                failure -> {
+                    if (failure instanceof UnsupportedApi) {
+                        respond(some, new Response(null, false, Map.of(), Map.of(), Map.of()));
+                    } else if (attempt < ATTEMPTS) {
+                        mirror.executor().after(RETRY_MS << attempt, () -> send(some, ids, attempt + 1));
+                    } else {
+                        respond(
+                                some,
+                                Response.failed(
+                                        "the request for the source's mirrors failed: " + Texts.reason(failure)));
+                    }
+                });
+    }
+
+    private void respond(List<Pending> some, Response response) {
+        if (response.ok()) {
+            views = response.topics();
+        }
+        some.forEach(one -> one.then().accept(response));
+    }
+
+    private Response read(Reply reply) {
+        DescribeClusterMirrorsResponse body;
+        try (reply) {
+            body = (DescribeClusterMirrorsResponse) ((PrivateMessage) reply.body()).body();
+        }
+        if (body.errorCode() != 0) {
+            return Response.failed("the source did not list its mirrors: "
+                    + Errors.forCode(body.errorCode()).name() + ": " + body.errorMessage());
+        }
+        if (!source.trusted(body.clusterId())) {
+            return Response.failed(source.wrongClusterText());
+        }
+        Map<String, View> topics = new HashMap<>();
+        for (MirrorDescription onSource : body.mirrors()) {
+            // A mirror that is not running on the source has an error and no topics.
+            onSource.topics()
+                    .forEach(topic -> topics.put(
+                            topic.topic(),
+                            new View(
+                                    onSource.mirror(),
+                                    onSource.sourceClusterId(),
+                                    String.valueOf(topic.desiredState()),
+                                    List.copyOf(topic.originPath()))));
+        }
+        Map<Key, LastPosition> positions = new HashMap<>();
+        body.positions()
+                .forEach(at -> positions.put(
+                        new Key(at.topicId(), at.partition()),
+                        new LastPosition(at.stopId(), at.mirror(), at.epoch(), at.endOffset(), at.stoppedAtMs())));
+        Map<Key, Cuts> cuts = new HashMap<>();
+        for (MirroredCut cut : body.cuts()) {
+            Key key = new Key(cut.topicId(), cut.partition());
+            cuts.put(key, cuts.getOrDefault(key, Cuts.NONE).with(cut.offset(), cut.atMs()));
+        }
+        return new Response(null, true, Map.copyOf(positions), Map.copyOf(cuts), Map.copyOf(topics));
+    }
+}
