@@ -26,7 +26,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
-/** A disaster as a user lives it, the way the README tells: the source dies under load, work goes on here, and it goes back both ways. */
+/** A disaster as a user lives it, following docs/disaster-recovery.md: the source dies under load, work goes on here, and it goes back both ways. */
 class DisasterIT {
     private static final String TOPIC = "orders";
     private static final String GROUP = "billing";
@@ -110,8 +110,8 @@ class DisasterIT {
                 acked = load.acked();
             }
 
-            Cli.Result stopped =
-                    dr.mirrors("--stop", "--mirror", "prod", "--topics", TOPIC).ok();
+            Cli.Result stopped = step("kagami mirrors --stop --mirror prod --topics orders", dr)
+                    .ok();
             assertThat(stopped.out()).contains("Stopped 1 topic");
             Map<?, ?> receipt = receipt(dr);
             Map<Integer, Long> mirrored = new TreeMap<>();
@@ -127,10 +127,12 @@ class DisasterIT {
         }
     }
 
-    /** A line of the README's guide, run as it is there but for the names in pairs that follow. */
+    /** A line of the disaster recovery guide, run as it is there but for the names in pairs that follow. */
     private static Cli.Result step(String line, KagamiProcess at, String... real) {
-        assertThat(Checkout.read(Checkout.root().resolve("README.md")).lines())
-                .as("the guide in the README")
+        assertThat(Checkout.read(Checkout.root().resolve("docs/disaster-recovery.md"))
+                        .lines()
+                        .map(String::strip))
+                .as("the disaster recovery guide")
                 .contains(line);
         List<String> words = new ArrayList<>(List.of(line.split(" ")).subList(1, line.split(" ").length));
         for (int i = 0; i < real.length; i += 2) {

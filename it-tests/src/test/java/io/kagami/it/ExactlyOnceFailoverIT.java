@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What is exactly once at the source is so over a failover to Kagami, as far as the README says. */
+/** What is exactly once at the source is so over a failover to Kagami, as far as docs/disaster-recovery.md says. */
 @ExtendWith(Sources.class)
 class ExactlyOnceFailoverIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -154,7 +154,7 @@ class ExactlyOnceFailoverIT {
         }
     }
 
-    /** As the README says: each partition is a copy up to some moment of its own. */
+    /** As docs/disaster-recovery.md says: each partition is a copy up to some moment of its own. */
     @Test
     @FullTier
     void aTransactionWhoseEndIsNotCopiedEverywhereIsAbortedWhereItIsNotAndADrainWaitsForIt() {

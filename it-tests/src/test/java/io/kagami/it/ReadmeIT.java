@@ -21,13 +21,13 @@ class ReadmeIT {
     private static final String SHELL = "cli/bin/kagami ";
     private static final String DEMO = "cli/bin/kagami demo";
     private static final String SERVER = "cli/bin/kagami server --config cli/target/kagami/conf/kagami.properties";
-    private static final String ADOPT = "cli/bin/kagami storage adopt ";
+    private static final String ADOPT = "kagami storage adopt ";
     private static final String TESTS = "mvn verify";
     private static final Pattern TOTALS = Pattern.compile("\\d+ topics?, \\d+ partitions?, lag \\d+");
 
     @Test
     void everyCommandIsKnownAndTheMirrorCommandsWorkInTheirOrder(SourceKafka source) throws IOException {
-        List<String> commands = commands();
+        List<String> commands = commands("README.md");
         assertThat(commands).contains(DEMO, TESTS, SERVER);
         assertThat(Checkout.read(Checkout.root().resolve(".ci/run")).lines())
                 .as("CI runs the README's test command")
@@ -40,7 +40,7 @@ class ReadmeIT {
         try (KagamiProcess kagami = KagamiProcess.start("readme")) {
             int ran = 0;
             for (String command : commands) {
-                if (List.of(DEMO, TESTS, SERVER).contains(command) || command.startsWith(ADOPT)) {
+                if (List.of(DEMO, TESTS, SERVER).contains(command)) {
                     continue;
                 }
                 assertThat(command).startsWith(SHELL);
@@ -54,7 +54,7 @@ class ReadmeIT {
             assertThat(ran).isGreaterThanOrEqualTo(4);
             assertThat(kagami.states("from-prod")).containsEntry("orders-0", "STOPPED");
             kagami.sigterm();
-            adopt(commands, kagami);
+            adopt(commands("docs/adoption.md"), kagami);
         }
     }
 
@@ -80,14 +80,12 @@ class ReadmeIT {
         assertThat(adopting).hasSizeGreaterThanOrEqualTo(2);
         try (KagamiProcess other = KagamiProcess.stopped("readme-adopts", Map.of())) {
             for (String command : adopting) {
-                String real = command.substring(SHELL.length())
+                String real = command.substring("kagami ".length())
+                        .replace("kagami.properties", other.configFile().toString())
                         .replace("/var/lib/kafka", stopped.data().toString())
                         .replace(
                                 "/etc/kafka/server.properties",
-                                stopped.configFile().toString())
-                        .replace(
-                                "cli/target/kagami/conf/kagami.properties",
-                                other.configFile().toString());
+                                stopped.configFile().toString());
                 Cli.run(Checkout.root().resolve(SHELL.strip()).toString(), List.of(real.split(" ")))
                         .ok();
             }
@@ -117,15 +115,15 @@ class ReadmeIT {
         }
     }
 
-    /** Lines of the README's code blocks that are commands. */
-    private static List<String> commands() {
+    /** Lines of a page's code blocks that are commands. */
+    private static List<String> commands(String page) {
         List<String> commands = new ArrayList<>();
         boolean code = false;
-        for (String line : (Iterable<String>)
-                Checkout.read(Checkout.root().resolve("README.md")).lines()::iterator) {
+        for (String line :
+                (Iterable<String>) Checkout.read(Checkout.root().resolve(page)).lines()::iterator) {
             if (line.startsWith("```")) {
                 code = !code;
-            } else if (code && (line.startsWith("cli/") || line.startsWith("mvn"))) {
+            } else if (code && (line.startsWith("cli/") || line.startsWith("kagami ") || line.startsWith("mvn"))) {
                 commands.add(line.strip());
             }
         }

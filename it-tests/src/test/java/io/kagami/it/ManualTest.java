@@ -1,0 +1,88 @@
+package io.kagami.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/** Checks the Markdown pages against each other and against the sources. */
+class ManualTest {
+    private static final int README_BYTES_MAX = 6 * 1024;
+
+    private static final Pattern CODE_BLOCK = Pattern.compile("(?s)```.*?```");
+    private static final Pattern CODE_SPAN = Pattern.compile("`([^`\\n]+)`");
+    private static final Pattern RELATIVE_LINK = Pattern.compile("\\]\\((?![a-z]+:)([^)\\s]+)\\)");
+    private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
+    private static final Pattern FIRST_CELL = Pattern.compile("(?m)^\\| ([^|]+) \\|");
+    private static final Pattern COMMENT_LINE = Pattern.compile("(?m)^ *(/\\*|\\*|//).*$");
+    private static final Pattern CONCATENATION = Pattern.compile("\"\\s*\\+\\s*\"");
+
+    @Test
+    void theReadmeIsShort() throws IOException {
+        assertThat(Files.size(Checkout.root().resolve("README.md"))).isLessThanOrEqualTo(README_BYTES_MAX);
+    }
+
+    @Test
+    void relativeLinksAndTheirAnchorsResolve() {
+        int links = 0;
+        List<String> broken = new ArrayList<>();
+        for (Path page : Checkout.files(".md")) {
+            for (String link :
+                    matches(RELATIVE_LINK, CODE_SPAN.matcher(prose(page)).replaceAll(""))) {
+                links++;
+                if (!resolves(page, link)) {
+                    broken.add(Checkout.name(page) + ": " + link);
+                }
+            }
+        }
+        assertThat(links).isGreaterThan(50);
+        assertThat(broken).as("broken links").isEmpty();
+    }
+
+    @Test
+    void everyMessageInTheTroubleshootingTablesOccursInTheMainSources() {
+        String code = Checkout.files(".java").stream()
+                .filter(file -> Checkout.name(file).contains("/src/main/java/"))
+                .map(file -> COMMENT_LINE.matcher(Checkout.read(file)).replaceAll(""))
+                .map(source -> CONCATENATION.matcher(source).replaceAll(""))
+                .collect(Collectors.joining("\n"));
+        List<String> fragments = matches(FIRST_CELL, prose(Checkout.root().resolve("docs/troubleshooting.md"))).stream()
+                .flatMap(cell -> matches(CODE_SPAN, cell).stream())
+                .toList();
+        assertThat(fragments).hasSizeGreaterThan(10);
+        assertThat(fragments.stream().filter(fragment -> !code.contains(fragment)))
+                .as("messages in docs/troubleshooting.md that no main source contains")
+                .isEmpty();
+    }
+
+    private static boolean resolves(Path page, String link) {
+        String[] pathAndAnchor = link.split("#", 2);
+        Path target = pathAndAnchor[0].isEmpty() ? page : page.resolveSibling(pathAndAnchor[0]);
+        return Files.exists(target)
+                && (pathAndAnchor.length == 1 || anchors(target).contains(pathAndAnchor[1]));
+    }
+
+    /** The anchors that GitHub derives from a page's headings. */
+    private static List<String> anchors(Path page) {
+        return matches(HEADING, prose(page)).stream()
+                .map(heading -> heading.toLowerCase(Locale.ROOT)
+                        .replaceAll("[^\\w -]", "")
+                        .replace(' ', '-'))
+                .toList();
+    }
+
+    private static String prose(Path page) {
+        return CODE_BLOCK.matcher(Checkout.read(page)).replaceAll("");
+    }
+
+    private static List<String> matches(Pattern pattern, String text) {
+        return pattern.matcher(text).results().map(match -> match.group(1)).toList();
+    }
+}
