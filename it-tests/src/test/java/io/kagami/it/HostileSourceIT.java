@@ -387,11 +387,7 @@ class HostileSourceIT extends OnScriptedSource {
             place.set(where);
             source.change(() -> topic.logs.forEach(log -> log.append(1)));
             Eventually.succeeds(SOON, () -> assertThat(described(1).errorMessage())
-<<<<<<< ours
-                    .contains("source broker 2 does not answer", "the source advertises this address", where));
-=======
-                    .contains("source broker 2 has not responded", "the source names this address", where));
->>>>>>> theirs
+                    .contains("source broker 2 has not responded", "the source advertises this address", where));
             assertThat(described(1).destinationOffset()).isEqualTo(3);
             becomes(0, p -> p.destinationOffset() == topic.log(0).end);
         }

@@ -20,7 +20,7 @@ class MutantTest {
             mutant(
                     "an empty throttled response counts as a measurement",
                     "Z, a lag",
-                    14,
+                    30,
                     in(
                             "mirror/fetch/SourceFetcher",
                             "body.throttleTimeMs() > 0 && body.responses().isEmpty()",
@@ -28,7 +28,7 @@ class MutantTest {
             mutant(
                     "a drain trusts the partitions that it knows",
                     "A, after a drain",
-                    672,
+                    276,
                     in("mirror/coordinator/DrainRun", "onSource.partitions().size() != parts.size()", "false"),
                     in("mirror/coordinator/DrainRun", "source.partitions(topic.name()) > topic.partitions()", "false")),
             mutant(
@@ -60,7 +60,7 @@ class MutantTest {
             mutant(
                     "only the last batch's epoch is looked at",
                     "B, every",
-                    1,
+                    4,
                     in("log/core/BatchWalker", "epoch >= 0 && epoch < maxEpoch", "false"),
                     in("mirror/core/BatchRules", "walk.maxEpoch()", "walk.lastEpoch()")),
             mutant(
@@ -84,7 +84,7 @@ class MutantTest {
             mutant(
                     "after an unclean election only replicas in sync are awaited",
                     "M, no replica",
-                    58,
+                    729,
                     in(
                             "mirror/align/LogTruncator",
                             "replicasApart(part.id(), all)",
@@ -110,7 +110,7 @@ class MutantTest {
             mutant(
                     "a cut has no entry in the ledger",
                     "R, what",
-                    1,
+                    3,
                     in(
                             "mirror/align/LogTruncator",
                             ".thenCompose(salvaged -> mirror.ledger().add(entry(part, plan, at, salvaged)))",
@@ -167,12 +167,12 @@ class MutantTest {
             mutant(
                     "committed offsets are bound by the log end",
                     "C, committed",
-                    260,
+                    518,
                     in("mirror/status/FencedOffset", "log.highWatermark()", "log.endOffset()")),
             mutant(
                     "committed offsets go back",
                     "C, committed",
-                    28,
+                    30,
                     in("mirror/core/GroupRules", "ahead && changed", "ahead")),
             mutant(
                     "the log start follows beyond the log end",
