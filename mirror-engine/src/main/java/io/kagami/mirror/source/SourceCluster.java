@@ -74,7 +74,7 @@ public final class SourceCluster {
 
     private final Map<String, Map<Integer, EpochRegression>> epochRegression = new HashMap<>();
 
-    /** @param onForeign runs once, with the id, when the source turns out to be another cluster than the pinned one */
+    /** @param onWrongCluster runs once, with the id, when the source turns out to be another cluster than the pinned one */
     public SourceCluster(MirrorContext mirror, ClusterClient client, String pinned, Consumer<String> onWrongCluster) {
         this.mirror = mirror;
         this.client = client;
