@@ -98,7 +98,7 @@ class FailbackIT {
                         tell(PrivateApi.START_MIRROR_TOPICS, "c", "a", topic).errorMessage())
                 .contains("would create a loop", " -> ", "nothing was truncated"));
         assertThat(tell(PrivateApi.START_MIRROR_TOPICS, "b", "a", topic).errorMessage())
-                .contains("the reverse mirror is not stopped", "mirror a-to-b there");
+                .contains("the reverse mirror is not stopped", "mirror a-to-b on the source");
 
         promote("a", "b", topic);
         produce("b", topic, 100, "written at B ");

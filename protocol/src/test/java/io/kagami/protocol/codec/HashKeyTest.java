@@ -100,14 +100,11 @@ class HashKeyTest {
 
     @Test
     void equalProtocolNamesOfAMemberAreRefused() {
-        JoinGroupRequestData join = new JoinGroupRequestData();
-        for (int i = 0; i < 5_000; i++) {
-            join.protocols()
-                    .mustAdd(new JoinGroupRequestData.JoinGroupRequestProtocol()
-                            .setName("p" + i % 2)
-                            .setMetadata(new byte[60]));
-        }
-        assertRefused(frame(join, (short) 11, (short) 5));
+        // JoinGroup v5, encoded directly: filling the library's collection with these keys takes minutes.
+ByteBuf frame = Unpooled.buffer(); frame.writeShort(11).writeShort(5).writeInt(1).writeShort(-1);
+// Group id, two timeouts, member id, instance id, protocol type.
+frame.writeShort(0).writeInt(0).writeInt(-1).writeShort(0).writeShort(-1).writeShort(0); frame.writeInt(5_000);
+for (int i = 0; i < 5_000; i++) { frame.writeShort(2).writeByte('p').writeByte('0' + i % 2).writeInt(60).writeZero(60); } assertRefused(frame);
     }
 
     private static void assertRefused(ByteBuf frame) {
@@ -138,12 +135,5 @@ class HashKeyTest {
         return frame;
     }
 
-    private static ByteBuf frame(ApiMessage body, short key, short version) {
-        ByteBuf frame = RoundTripTest.theirs(
-                new RequestHeaderData().setRequestApiKey(key).setRequestApiVersion(version),
-                Messages.requestHeaderVersion(key, version),
-                body,
-                version);
-        return frame.skipBytes(Integer.BYTES);
-    }
+    
 }

@@ -177,7 +177,7 @@ class LiveConfigsTest {
                 .isEqualTo(MirrorError.UNKNOWN_CLUSTER_MIRROR.code());
         AlterConfigsResourceResponse bad = alter(MIRROR, "m", "fetch.min.bytes", SET, "-7");
         assertThat(bad.errorCode()).isEqualTo(Errors.INVALID_CONFIG.code());
-        assertThat(bad.errorMessage()).contains("fetch.min.bytes", "-7", "1..");
+        assertThat(bad.errorMessage()).contains("fetch.min.bytes", "-7", "between 1 and");
         assertThat(alter(MIRROR, "m", "no.such", SET, "1").errorMessage()).contains("no.such");
         assertThat(alter(MIRROR, "m", "no.such", APPEND, "1").errorMessage()).contains("no.such");
         assertThat(alter(MIRROR, "m", "bootstrap.servers", DELETE, null).errorMessage())
