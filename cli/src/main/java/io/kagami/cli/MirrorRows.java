@@ -240,7 +240,7 @@ final class MirrorRows {
             String kinds = mirror.losses().stream()
                     .map(loss -> loss.entries() + " " + loss.kind())
                     .collect(Collectors.joining(", "));
-            remarks.add("the loss ledger has " + kinds + ": kagami ledger --mirror " + mirror.mirror());
+            remarks.add("the loss ledger has entries (" + kinds + "); run kagami ledger --mirror " + mirror.mirror());
         }
         return remarks;
     }

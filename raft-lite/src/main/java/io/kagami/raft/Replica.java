@@ -61,7 +61,7 @@ final class Replica {
                 .addKeyValue("termBefore", stored.hardState().term())
                 .addKeyValue("snapshotIndex", snapshotIndex)
                 .addKeyValue("appliedIndex", appliedIndex)
-                .log("the metadata log is replayed");
+                .log("Replayed the metadata log");
         snapshotIfDue();
     }
 

@@ -201,7 +201,7 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
                     .addKeyValue("generation", moved.generation())
                     .addKeyValue("members", moved.members())
                     .addKeyValue("reason", moved.reason())
-                    .log("Group moved");
+                    .log("Group state changed");
         }
         if (outcome.writes() && !forgotten.isEmpty()) {
             forgotten = Set.of();

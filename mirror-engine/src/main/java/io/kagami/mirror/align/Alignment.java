@@ -8,7 +8,6 @@ import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
-import io.kagami.mirror.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.OffsetRules;
 import io.kagami.mirror.core.OffsetRules.Verdict;
@@ -332,7 +331,7 @@ public final class Alignment {
     private void onDiverged(Run run, Position at, long common, String how) {
         PartitionAlignment part = run.part();
         if (follows(part) || permitted(part, Permit.TRUNCATE_LOCAL)) {
-            planner.truncateTail(part, run.current(), at, common, Kind.TRUNCATED, false, () -> attempt(run, 1));
+            planner.truncateTail(part, run.current(), at, common, false, () -> attempt(run, 1));
         } else {
             refuse(run, at, common, how);
         }
@@ -341,8 +340,8 @@ public final class Alignment {
     private void recover(Run run, Position at, long common) {
         PartitionAlignment part = run.part();
         if (common < at.endOffset()) {
-            planner.truncateTail(part, run.current(), at, common, Kind.TRUNCATED, true, () -> part.owner()
-                    .converged());
+            planner.truncateTail(
+                    part, run.current(), at, common, true, () -> part.owner().converged());
         } else {
             truncator.awaitReplicas(
                     part, true, run.current(), () -> part.owner().converged());
@@ -453,7 +452,7 @@ public final class Alignment {
         } else if (!bounded) {
             planner.all(part, run.current(), at, () -> attempt(run, 1));
         } else if (common < at.endOffset()) {
-            planner.truncateTail(part, run.current(), at, common, Kind.FAILBACK_CUT, false, () -> attempt(run, 1));
+            planner.truncateToResume(part, run.current(), at, common, onlyMarks, () -> attempt(run, 1));
         } else {
             aligned(run, at);
         }

@@ -144,7 +144,7 @@ final class LogTruncator {
                             .addKeyValue("partition", part.id().partition())
                             .addKeyValue("kind", plan.kind())
                             .addKeyValue("end", at.endOffset())
-                            .log("Removed records from the destination log; see the loss ledger for details");
+                            .log("Truncated the destination log; see the loss ledger for details");
                     awaitReplicas(part, plan.allReplicas(), current, done);
                 },
                 failure -> {

@@ -55,19 +55,30 @@ final class TruncationPlanner {
             BooleanSupplier current,
             Position at,
             long truncateTo,
-            Kind kind,
             boolean all,
             Runnable then) {
         int epoch = source.leader(part.id().topic(), part.id().partition()).epoch();
-        String why = kind == Kind.TRUNCATED
-                ? "truncated to the last offset in common with the source, which was in leader epoch " + epoch
+        String why = "truncated to the last offset in common with the source, which was in leader epoch " + epoch;
+        run(part, current, tail(Kind.TRUNCATED, epoch, at, truncateTo, why, all), then);
+    }
+
+    /** Truncates what was written since a stop, so that mirroring can resume. */
+    void truncateToResume(
+            PartitionAlignment part,
+            BooleanSupplier current,
+            Position at,
+            long truncateTo,
+            boolean onlyControlRecords,
+            Runnable then) {
+        String why = onlyControlRecords
+                ? "removed the control records of a stop, to resume mirroring; no application record was removed"
                 : "truncated to the last offset in common with the source, to resume mirroring";
-        long mark = upTo(kind == Kind.TRUNCATED ? epoch : command(part), at.endOffset());
-        run(
-                part,
-                current,
-                new LogTruncator.Plan(kind, truncateTo, -1, truncateTo, at.endOffset() - 1, mark, truncateTo, why, all),
-                then);
+        run(part, current, tail(Kind.FAILBACK_CUT, command(part), at, truncateTo, why, false), then);
+    }
+
+    private static LogTruncator.Plan tail(Kind kind, long mark, Position at, long truncateTo, String why, boolean all) {
+        return new LogTruncator.Plan(
+                kind, truncateTo, -1, truncateTo, at.endOffset() - 1, upTo(mark, at.endOffset()), truncateTo, why, all);
     }
 
     /** Empties the log and moves it to the source's log start offset. */

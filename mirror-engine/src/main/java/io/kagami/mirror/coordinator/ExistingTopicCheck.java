@@ -94,8 +94,8 @@ final class ExistingTopicCheck {
         if (!preview.diverged().isEmpty()) {
             problems.add(describe(
                     preview.diverged(),
-                    "are not known to exist on the source (including control records written "
-                            + "by a stop); use --truncate-local to truncate them"));
+                    "may not exist on the source; add --truncate-local to "
+                            + (mirror.config().salvage() ? "save them to a salvage file and " : "") + "truncate them"));
         }
         if (!preview.unrelated().isEmpty()) {
             problems.add(describe(
@@ -107,8 +107,7 @@ final class ExistingTopicCheck {
             done.accept(new TopicResult(
                     topic.name(),
                     Errors.INVALID_REQUEST.code(),
-                    "nothing was changed because destination records would be truncated: "
-                            + String.join("; ", problems)));
+                    "not started, because destination records would be truncated: " + String.join("; ", problems)));
             return;
         }
         adopt(preview.permitted());

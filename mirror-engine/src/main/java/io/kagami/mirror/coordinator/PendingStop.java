@@ -167,7 +167,7 @@ final class PendingStop {
                         + (rule != null
                                 ? "topics.exclude has " + rule
                                 : local.isPresent()
-                                        ? "a destination topic outside this mirror has its name"
+                                        ? "it already exists on the destination and is not in this mirror"
                                         : "it was not started"));
             }
         }

@@ -98,8 +98,8 @@ final class StopCommands {
                         .map(kind -> kind.getValue() + " " + kind.getKey())
                         .collect(Collectors.joining(", "));
         if (!result.drained().isEmpty() && !losses.isEmpty()) {
-            stop.warn("a drain does not undo earlier losses, and this mirror's ledger has entries (" + losses
-                    + "); see kagami ledger --mirror " + mirror.name());
+            stop.warn("a drain does not undo earlier losses; across all topics of this mirror, the ledger has entries ("
+                    + losses + "); see kagami ledger --mirror " + mirror.name());
         }
         receipts.onDrained(result.confirmed());
         record(stop, result.drained());

@@ -43,10 +43,7 @@ public record Drain(long sourceEnd, long stillSinceMs, long measuredAtMs, String
                 end,
                 since,
                 measured,
-                drained
-                        ? null
-                        : "the source is still being written to, or has not been idle for " + STILL_MS / 1000
-                                + " s yet");
+                drained ? null : "caught up; waiting until the source has been idle for " + STILL_MS / 1000 + " s");
     }
 
     public boolean drained() {

@@ -39,16 +39,15 @@ public final class ReceiptText {
         long records = sum(receipt, PartitionReceipt::recordsBehind);
         long behindMs = largest(receipt, PartitionReceipt::msBehind);
         long ageMs = largest(receipt, PartitionReceipt::sourceEndAgeMs);
-        String hadAll = behindMs < 0 ? "" : ", last caught up " + seconds(behindMs) + " before failover";
+        String hadAll =
+                behindMs < 0 || records == 0 ? "" : ", last caught up " + seconds(behindMs) + " before failover";
         if (records < 0) {
             return "lag unknown" + hadAll;
         }
         if (receipt.partitions().stream().anyMatch(PartitionReceipt::sourceSilent)) {
             // a zero would be taken for "nothing is lost"
-            String counted = records == 0 ? "all" : "all but " + records + " of the";
-            return "lag at failover unknown: " + counted + " records that the source had " + seconds(ageMs)
-                    + " before failover were mirrored; the source has not responded since,"
-                    + " so any later records are missing and not counted";
+            return "lag at failover unknown: the lag was " + records + " at the source's last response, "
+                    + seconds(ageMs) + " before failover; later records are missing and not counted";
         }
         return "lag " + records + " as of " + seconds(ageMs) + " before failover" + hadAll;
     }

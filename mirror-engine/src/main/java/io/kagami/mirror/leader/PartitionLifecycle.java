@@ -88,7 +88,7 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
         this.fetch = shared.fetchers().add(id, sourceTopicId, this);
         this.alignment = new PartitionAlignment(fetch, this);
         this.epoch = new EpochBump(mirror, shared.source(), this);
-        this.beforeStop = new StopMeasurement(mirror, fetch);
+        this.beforeStop = new StopMeasurement(mirror, shared.source(), fetch);
     }
 
     MirrorPartition id() {

@@ -11,11 +11,13 @@ import io.kagami.mirror.ports.MirrorPartition;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * Owns the state of one partition. It decides events in order, stores the new state, and only then lets the effects run. At most one write is in flight.
@@ -130,13 +132,13 @@ final class StateWriter {
         Phase from = before == null ? null : before.phase();
         update(stored, null);
         if (from != stored.phase()) {
-            LOG.atLevel(stored.phase() == Phase.FAILED ? Level.WARN : Level.INFO)
+            LoggingEventBuilder line = LOG.atLevel(stored.phase() == Phase.FAILED ? Level.WARN : Level.INFO)
                     .addKeyValue("mirror", mirror.name())
                     .addKeyValue("topic", id.topic())
                     .addKeyValue("partition", id.partition())
                     .addKeyValue("phase", stored.phase())
-                    .addKeyValue("from", from)
-                    .addKeyValue("error", stored.errorMessage())
+                    .addKeyValue("from", Objects.toString(from, "NONE"));
+            (stored.errorMessage() == null ? line : line.addKeyValue("error", stored.errorMessage()))
                     .log("Mirror partition changed its state");
         }
         listener.entered(before, effects);

@@ -6,6 +6,7 @@ import io.kagami.mirror.core.StopFigures;
 import io.kagami.mirror.fetch.PartitionFetch;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.SourceEnd;
 import io.kagami.mirror.status.StopReport;
 import java.util.Optional;
@@ -13,13 +14,15 @@ import java.util.Optional;
 /** Records how far one partition was behind when its stop began. Used on the mirror's loop only. */
 final class StopMeasurement {
     private final MirrorContext mirror;
+    private final SourceCluster source;
     private final PartitionFetch fetch;
     private StopReport.Before result = StopReport.Before.UNKNOWN;
     private String failure;
     /** The stop that was measured; 0 before the first. */
     private long stopId;
 
-    StopMeasurement(MirrorContext mirror, PartitionFetch fetch) {
+    StopMeasurement(MirrorContext mirror, SourceCluster source, PartitionFetch fetch) {
+        this.source = source;
         this.mirror = mirror;
         this.fetch = fetch;
     }
@@ -60,11 +63,13 @@ final class StopMeasurement {
         boolean wasCaughtUp = log.endOffset() >= end.offset();
         // A failed or paused partition has not fetched since the measurement.
         boolean caughtUp = wasCaughtUp && failure == null && fetch.isWanted();
+        // Unless the partition has failed, the coordinator replaces silent figures if the source responds.
+        boolean silent = !fetch.isCurrent() && (failure == null || !source.isReachable());
         return new StopFigures(
                 wasCaughtUp && !caughtUp ? -1 : end.offset(),
                 end.measuredAtMs(),
                 caughtUp ? Math.max(caughtUpAtMs, end.measuredAtMs()) : caughtUpAtMs,
                 offsets == 0 ? -1 : (double) log.sizeInBytes() / offsets,
-                fetch.isWanted() && !fetch.isCurrent());
+                silent);
     }
 }

@@ -222,7 +222,8 @@ class DrainSimulationTest {
         world.run(10_000);
         assertThat(describe().topics().get(0).partitions().get(0).sourceOffset())
                 .isEqualTo(log.end);
-        assertThat(stop(0, () -> {}).topics().get(0).errorMessage()).contains("lag " + missing + " as of");
+        assertThat(stop(0, () -> {}).topics().get(0).errorMessage())
+                .startsWith("lag at failover unknown: the lag was " + missing + " at");
     }
 
     @Test
@@ -232,5 +233,16 @@ class DrainSimulationTest {
                 .singleElement()
                 .asString()
                 .contains("t0 was stopped earlier without a drain");
+    }
+
+    @Test
+    void aRollbackWithoutNewRecordsSaysThatNoneWasRemoved() {
+        stop(30_000, () -> {}, Permit.DRAIN);
+        world.start("t0");
+        world.run(10_000);
+        assertThat(world.ledger.entries.values())
+                .singleElement()
+                .asString()
+                .contains("no application record was removed");
     }
 }

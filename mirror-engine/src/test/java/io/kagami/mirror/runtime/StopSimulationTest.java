@@ -98,7 +98,7 @@ class StopSimulationTest {
         world.run(3000);
         assertThat(stopped(world).sourceSilent()).isTrue();
         assertThat(ReceiptText.line(world.ledger.receipts.values().iterator().next()))
-                .startsWith("lag at failover unknown: all records that the source had ")
+                .startsWith("lag at failover unknown: the lag was 0 at the source's last response, ")
                 .contains("are missing and not counted")
                 .doesNotContain("0 records", "lag 0");
     }

@@ -3,7 +3,6 @@ package io.kagami.protocol.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.protocol.Messages;
 import io.kagami.protocol.SampleMessages;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -16,9 +15,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.IntFunction;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
-import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -101,10 +98,24 @@ class HashKeyTest {
     @Test
     void equalProtocolNamesOfAMemberAreRefused() {
         // JoinGroup v5, encoded directly: filling the library's collection with these keys takes minutes.
-ByteBuf frame = Unpooled.buffer(); frame.writeShort(11).writeShort(5).writeInt(1).writeShort(-1);
-// Group id, two timeouts, member id, instance id, protocol type.
-frame.writeShort(0).writeInt(0).writeInt(-1).writeShort(0).writeShort(-1).writeShort(0); frame.writeInt(5_000);
-for (int i = 0; i < 5_000; i++) { frame.writeShort(2).writeByte('p').writeByte('0' + i % 2).writeInt(60).writeZero(60); } assertRefused(frame);
+        ByteBuf frame = Unpooled.buffer();
+        frame.writeShort(11).writeShort(5).writeInt(1).writeShort(-1);
+        // Group id, two timeouts, member id, instance id, protocol type.
+        frame.writeShort(0)
+                .writeInt(0)
+                .writeInt(-1)
+                .writeShort(0)
+                .writeShort(-1)
+                .writeShort(0);
+        frame.writeInt(5_000);
+        for (int i = 0; i < 5_000; i++) {
+            frame.writeShort(2)
+                    .writeByte('p')
+                    .writeByte('0' + i % 2)
+                    .writeInt(60)
+                    .writeZero(60);
+        }
+        assertRefused(frame);
     }
 
     private static void assertRefused(ByteBuf frame) {
@@ -134,6 +145,4 @@ for (int i = 0; i < 5_000; i++) { frame.writeShort(2).writeByte('p').writeByte('
         }
         return frame;
     }
-
-    
 }

@@ -188,8 +188,8 @@ public final class KafkaMetadata {
         ofBroker.putAll(brokerConfigs.getOrDefault(Integer.toString(node), new TreeMap<>()));
         if (!ofBroker.isEmpty()) {
             // values may be secrets
-            notes.add("Its metadata sets configs of the broker: " + String.join(", ", ofBroker.keySet())
-                    + ". Those that are defaults of topics are kept, others are not taken over.");
+            notes.add("The old broker has dynamic configs: " + String.join(", ", ofBroker.keySet())
+                    + ". Topic defaults among them are imported; the others are not.");
         }
         return new SourceCatalog(clusterId, topics, Set.copyOf(removed), nextProducerId, ofBroker, notes);
     }
