@@ -400,7 +400,8 @@ public final class Broker implements AutoCloseable {
                 wanted.bytesPerSecond(),
                 AdvertisedHosts.of(
                         wanted.sourceHosts(),
-                        bound.values().stream().map(InetSocketAddress::getPort).toList()));
+                        bound.values().stream().map(InetSocketAddress::getPort).toList()),
+                live.now().shown().get("mirror.num.replica.fetchers").inFile() == null);
     }
 
     private GroupOptions groupOptions() {

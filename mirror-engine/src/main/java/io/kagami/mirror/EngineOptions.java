@@ -14,6 +14,7 @@ import io.kagami.protocol.client.AdvertisedHosts;
  * @param frameBytesMax {@code mirror.fetch.hard.max.bytes}: a larger response fails the partition
  * @param bytesPerSecond {@code mirror.replication.throttled.rate} across all mirrors, or {@link ByteRate#UNLIMITED}
  * @param sourceHosts {@code mirror.source.allowed.hosts}: the hosts that a source may advertise
+ * @param extraConnections whether a catch-up may open more connections, because {@code mirror.num.replica.fetchers} is not set
  */
 public record EngineOptions(
         long refreshIntervalMs,
@@ -22,7 +23,8 @@ public record EngineOptions(
         long inFlightBytesMax,
         int frameBytesMax,
         long bytesPerSecond,
-        AdvertisedHosts sourceHosts) {
+        AdvertisedHosts sourceHosts,
+        boolean extraConnections) {
     public static final EngineOptions DEFAULT =
             new EngineOptions(60_000, 1, RetryPolicy.DEFAULT, 128L * 1024 * 1024, 128 * 1024 * 1024);
 
@@ -40,7 +42,8 @@ public record EngineOptions(
                 inFlightBytesMax,
                 frameBytesMax,
                 ByteRate.UNLIMITED,
-                AdvertisedHosts.ANY);
+                AdvertisedHosts.ANY,
+                true);
     }
 
     public EngineOptions {
@@ -62,7 +65,8 @@ public record EngineOptions(
                 inFlightBytesMax,
                 frameBytesMax,
                 live.bytesPerSecond,
-                sourceHosts);
+                sourceHosts,
+                live.extraConnections);
     }
 
     private static void require(boolean condition, String text) {

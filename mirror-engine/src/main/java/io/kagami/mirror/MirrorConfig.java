@@ -15,6 +15,7 @@ import org.apache.kafka.common.protocol.Errors;
  * One mirror's configuration, checked.
  *
  * @param expectedClusterId {@code source.cluster.id}, or null: whatever answers first
+ * @param rangeBytesMax {@code fetch.max.bytes} if it is set; otherwise a catch-up chooses its sizes
  * @param discovery what is started without being named, or null when {@code topics.include} is not set
  * @param priority {@code priority.topics}
  * @param haltOnRetentionGap {@code retention.gap.policy} is {@code halt}
@@ -36,6 +37,7 @@ public record MirrorConfig(
         int receiveBufferBytes,
         int idleMs,
         FetchPlan.Limits fetch,
+        int rangeBytesMax,
         int fetchBackoffMs,
         TopicSelector discovery,
         TopicSelector exclude,

@@ -52,6 +52,7 @@ final class MirrorConfigReader {
                 number(MirrorKey.RECEIVE_BUFFER, -1, 64 * 1024 * 1024),
                 number(MirrorKey.IDLE, -1, Integer.MAX_VALUE),
                 fetch,
+                configs.containsKey(MirrorKey.FETCH_PARTITION.key()) ? fetch.partitionBytes() : Integer.MAX_VALUE,
                 number(MirrorKey.FETCH_BACKOFF, 1, 600_000),
                 has(MirrorKey.TOPICS_INCLUDE) ? TopicSelector.of(patterns(MirrorKey.TOPICS_INCLUDE), excludes) : null,
                 TopicSelector.of(List.of(), excludes),

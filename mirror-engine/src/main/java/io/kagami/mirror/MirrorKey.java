@@ -65,7 +65,7 @@ public enum MirrorKey {
             "fetch.max.bytes",
             "1048576",
             ConfigDef.Type.INT,
-            "Maximum bytes per partition in a fetch response. A larger first batch is still returned."),
+            "Maximum bytes per partition in a fetch response. A larger first batch is still returned. If unset, a catch-up requests up to 8 MiB."),
     FETCH_BACKOFF(
             "fetch.backoff.ms",
             "1000",

@@ -147,7 +147,7 @@ class MirrorConfigTest {
         int[] woken = new int[1];
         assertThat(budget.take(10, 60, () -> {})).isEqualTo(50);
         assertThat(budget.take(10, 20, () -> {})).isEqualTo(20);
-        budget.takeMore(500);
+        budget.settle(0, 500);
         assertThat(budget.take(10, 60, () -> woken[0]++)).isZero();
         budget.give(500);
         assertThat(woken[0]).isEqualTo(1);

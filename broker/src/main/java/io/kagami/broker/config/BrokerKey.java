@@ -399,7 +399,7 @@ enum BrokerKey {
             "1",
             ints(1, 64),
             Update.DYNAMIC,
-            "Number of fetcher connections per mirror and source broker."),
+            "Number of fetcher connections per mirror and source broker. If unset, a catch-up opens up to 32 more on a long link."),
     MIRROR_RATE(
             "mirror.replication.throttled.rate",
             "9223372036854775807",

@@ -11,6 +11,7 @@ public enum Stall {
     PRIORITY("the partition is waiting for priority.topics to catch up"),
     NOT_FETCHING("no source leader accepts fetch requests for the partition"),
     THROTTLED("a source quota or a mirror throttle delays fetch requests"),
+    LINK_BUSY("the backlogs of other partitions fill the link to the source"),
     NO_DATA("the source returns no usable records for the partition");
 
     private final String text;

@@ -9,6 +9,8 @@ final class FetchAssignment {
     private SourceFetcher fetcher;
     private long generation;
     private boolean responded;
+    private boolean tracked;
+    private long sessionOnlyOffset = -1;
     private int leaderErrors;
     private OptionalInt comparedEpoch = OptionalInt.empty();
 
@@ -51,6 +53,7 @@ final class FetchAssignment {
         SourceFetcher previous = fetcher;
         fetcher = null;
         responded = false;
+        tracked = false;
         generation++;
         return previous;
     }
@@ -61,6 +64,25 @@ final class FetchAssignment {
 
     void onHighWatermark() {
         responded = true;
+        tracked = true;
+    }
+
+    /** Whether the session has reported the partition and still contains it, so that a response which omits it means that nothing has changed. */
+    boolean isTracked() {
+        return tracked;
+    }
+
+    void onLeftSession() {
+        tracked = false;
+    }
+
+    /** A catch-up failed at this offset, so the session must fetch it. */
+    void keepInSession(long offset) {
+        sessionOnlyOffset = offset;
+    }
+
+    boolean mayLeaveSession(long offset) {
+        return offset != sessionOnlyOffset;
     }
 
     /** Whether a response has reported the high watermark in this generation. */

@@ -9,6 +9,7 @@ import io.kagami.protocol.client.Connection;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -21,13 +22,15 @@ final class FetchConnector {
     private final MirrorExecutor executor;
     private final SourceCluster source;
     private final int node;
+    private final LongConsumer onRoundTrip;
     private boolean busy;
     private boolean closed;
     private int failures;
     private long lostAtMs;
     private String trouble;
 
-    FetchConnector(MirrorExecutor executor, SourceCluster source, int node) {
+    FetchConnector(MirrorExecutor executor, SourceCluster source, int node, LongConsumer onRoundTrip) {
+        this.onRoundTrip = onRoundTrip;
         this.executor = executor;
         this.source = source;
         this.node = node;
@@ -68,10 +71,12 @@ final class FetchConnector {
     }
 
     private void checkClusterId(Connection made, Consumer<Connection> ok, Consumer<Throwable> failed) {
+        long sentAtMs = executor.elapsedMs();
         executor.onComplete(
                 made.send(new MetadataRequestData().setTopics(new ArrayList<>()).setAllowAutoTopicCreation(false)),
                 reply -> {
                     busy = false;
+                    onRoundTrip.accept(executor.elapsedMs() - sentAtMs);
                     String id;
                     try (reply) {
                         id = ((MetadataResponseData) reply.body()).clusterId();

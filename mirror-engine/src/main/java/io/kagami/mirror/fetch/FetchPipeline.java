@@ -1,7 +1,6 @@
 package io.kagami.mirror.fetch;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.Phase;
@@ -23,7 +22,7 @@ public final class FetchPipeline {
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final FlightBudget budget;
-    private final ByteRate rate;
+    private final FetchThrottle throttle;
     private final FetcherPool pool;
     private final PriorityGate priority;
     private final CompactionWatch compaction;
@@ -42,7 +41,7 @@ public final class FetchPipeline {
         this.mirror = mirror;
         this.source = source;
         this.budget = budget;
-        this.rate = new ByteRate(mirror.config().bytesPerSecond());
+        this.throttle = new FetchThrottle(mirror, budget);
         this.pool = new FetcherPool(mirror, source, this::newFetcher, this::waitsForPriority);
         this.priority = new PriorityGate(mirror, () -> partitions, pool);
         this.compaction = new CompactionWatch(mirror, pool);
@@ -52,7 +51,7 @@ public final class FetchPipeline {
     }
 
     private SourceFetcher newFetcher(int node) {
-        return new SourceFetcher(mirror, source, node, rate, budget, responses);
+        return new SourceFetcher(mirror, source, node, throttle, budget, responses);
     }
 
     /** Must precede the first {@link #add}. */
@@ -163,7 +162,7 @@ public final class FetchPipeline {
 
     /** Applies changed throttles, connection counts and priority topics. */
     public void configured() {
-        rate.change(mirror.config().bytesPerSecond());
+        throttle.configured();
         pool.configured();
         priority.configured();
     }

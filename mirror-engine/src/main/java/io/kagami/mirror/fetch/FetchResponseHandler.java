@@ -108,7 +108,8 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         return why != null;
     }
 
-    private void onBatches(
+    @Override
+    public void onBatches(
             SourceFetcher from, PartitionFetch part, Slot requested, ByteBuffer batches, ResponseBuffer buffer) {
         Optional<Position> local = mirror.local().position(part.id());
         if (offline(part)) {
@@ -195,7 +196,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         ByteBuffer good = batches.slice(batches.position(), verdict.bytes());
         part.onBatchEpoch(walk.maxEpoch());
         // A leader reads its high watermark before its batches, which can therefore exceed it.
-        part.onRecordsUpTo(walk.nextOffset());
+        part.onValidated(walk);
         if (verdict.raiseTo() >= 0) {
             part.owner().raiseEpoch(verdict.raiseTo());
         }

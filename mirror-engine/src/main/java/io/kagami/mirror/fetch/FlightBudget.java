@@ -17,6 +17,7 @@ public final class FlightBudget {
     private final Deque<Runnable> waiters = new ArrayDeque<>();
     private long used;
     private int connections;
+    private int catchUps;
 
     public FlightBudget(long bytesMax) {
         this(bytesMax, ByteRate.UNLIMITED);
@@ -74,9 +75,31 @@ public final class FlightBudget {
         return 0;
     }
 
-    /** Accounts for a response that exceeded its grant because of one large batch. This may exceed the bound. */
-    public synchronized void takeMore(long bytes) {
-        used += bytes;
+    /** Replaces a grant with the size of its response, which can exceed the grant, and the bound, by one batch. */
+    public void settle(long granted, long received) {
+        give(granted - received);
+    }
+
+    /** Grants all the bytes or none. */
+    synchronized boolean tryTake(long bytes) {
+        boolean free = used + bytes <= bytesMax;
+        if (free) {
+            used += bytes;
+        }
+        return free;
+    }
+
+    synchronized void joinCatchUp() {
+        catchUps++;
+    }
+
+    synchronized void leaveCatchUp() {
+        catchUps--;
+    }
+
+    /** What one catch-up may hold. Half of the budget is left to the sessions, and an eighth to requests that fill gaps. */
+    synchronized long catchUpShare() {
+        return bytesMax / 8 * 3 / Math.max(1, catchUps);
     }
 
     public void give(long bytes) {

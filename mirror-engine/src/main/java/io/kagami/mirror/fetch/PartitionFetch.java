@@ -1,7 +1,9 @@
 package io.kagami.mirror.fetch;
 
+import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.HoleCheck;
+import io.kagami.mirror.core.LogDensity;
 import io.kagami.mirror.core.OffsetRules;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.SourceMark;
@@ -43,6 +45,7 @@ public final class PartitionFetch {
     private int seenEpoch = -1;
     private long mirroredBytes;
     private int writesInFlight;
+    private LogDensity density = LogDensity.UNKNOWN;
 
     PartitionFetch(
             MirrorContext mirror, SourceCluster source, MirrorPartition id, Uuid sourceTopicId, PartitionOwner owner) {
@@ -167,7 +170,7 @@ public final class PartitionFetch {
 
     void onHighWatermark(SourceFetcher from, long highWatermark) {
         long end = mirroredEnd();
-        if (assignment.responded()) {
+        if (assignment.isTracked()) {
             // The previous high watermark was valid until the response before this one.
             checkCaughtUp(end, from.measuredBeforeMs());
         }
@@ -177,8 +180,30 @@ public final class PartitionFetch {
         checkCaughtUp(end, measuredAtMs);
     }
 
-    void onRecordsUpTo(long endOffset) {
-        updateSourceEnd(Math.max(sourceEnd, endOffset));
+    /** Responses to ranges arrive in any order, so their offsets only count where they are higher. */
+    void onRangeOffsets(int leaderEpoch, long logStartOffset, long highWatermark, long requestedAtMs) {
+        sourceStart = Math.max(sourceStart, logStartOffset);
+        updateSourceEnd(Math.max(sourceEnd, highWatermark));
+        measuredAtMs = Math.max(measuredAtMs, requestedAtMs);
+        if (mark.leaderEpoch() == leaderEpoch) {
+            mark = new SourceMark(
+                    leaderEpoch, Math.max(mark.start(), logStartOffset), Math.max(mark.end(), highWatermark));
+        }
+    }
+
+    void onValidated(Walk batches) {
+        updateSourceEnd(Math.max(sourceEnd, batches.nextOffset()));
+        density =
+                density.observe(batches.nextOffset() - batches.firstOffset(), batches.batches(), batches.validBytes());
+    }
+
+    LogDensity density() {
+        return density;
+    }
+
+    /** Whether the partition's backlog is fetched outside the session, in turns with other backlogs. */
+    public boolean isCatchingUp() {
+        return isAssigned() && fetcher().isCatchingUp(this);
     }
 
     private void updateSourceEnd(long offset) {
@@ -245,7 +270,7 @@ public final class PartitionFetch {
 
     /** An idle partition is omitted from the responses of its session, so the session's last response is its measurement. */
     private long lastMeasuredAtMs() {
-        return measuredAtMs >= 0 && isAssigned() && assignment.responded()
+        return measuredAtMs >= 0 && isAssigned() && assignment.isTracked()
                 ? Math.max(measuredAtMs, fetcher().measuredAtMs())
                 : measuredAtMs;
     }

@@ -4,11 +4,11 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.AnswerSize;
-import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.FetchPlan;
 import io.kagami.mirror.core.FetchSession;
 import io.kagami.mirror.core.FetchSession.Plan;
 import io.kagami.mirror.core.FetchSession.Slot;
+import io.kagami.mirror.core.LinkWindow;
 import io.kagami.mirror.source.FetchRequests;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
@@ -16,11 +16,14 @@ import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.codec.MalformedFrame;
 import io.kagami.protocol.records.RecordSlices;
+import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -33,20 +36,24 @@ import org.slf4j.LoggerFactory;
  * Fetches many partitions from one source broker as a consumer, over one connection and fetch session. At most one request is in flight while one
  * response is being appended. A lost connection fails no partition and is retried indefinitely. Used on the mirror's loop only.
  */
-final class SourceFetcher {
+final class SourceFetcher implements CatchUp.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(SourceFetcher.class);
     private static final short FETCH = 1;
     private static final int UNAPPENDED_RESPONSES_MAX = 1;
     private static final int THROTTLE_MAX_MS = 60_000;
-    private static final int YIELD_MS = 100;
-    private static final String SOURCE_QUOTA = "throttled by a source quota";
+    /** Replaces the long poll while a catch-up uses the same connection. */
+    private static final int POLL_MS = 25;
+    /** An empty catch-up keeps its connections for this long. */
+    private static final long CATCH_UP_IDLE_MS = 10_000;
+    /** A partition that was caught up this recently stays in the session if a response has no room for it. */
+    private static final long RECENT_MS = 5_000;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final Listener listener;
     private final int node;
     private final FetchConnector connector;
-    private final ByteRate rate;
+    private final FetchThrottle throttle;
     private final FlightBudget budget;
     private final FetchSession<SourceKey> session = new FetchSession<>();
     private final Map<SourceKey, PartitionFetch> parts = new HashMap<>();
@@ -60,6 +67,12 @@ final class SourceFetcher {
     /** The only partition of the request in flight, or null. */
     private SourceKey alone;
 
+    private LinkWindow window = new LinkWindow();
+    /** Null unless a partition has or recently had a backlog. */
+    private CatchUp catchUp;
+
+    private long catchUpUsedAtMs;
+    private int version;
     private Connection connection;
     private int versionMax;
     private boolean sessionById;
@@ -91,6 +104,10 @@ final class SourceFetcher {
 
     /** Handles responses and errors. */
     interface Listener {
+        /** Handles batches from a catch-up, which continue the log at {@code position}. */
+        void onBatches(
+                SourceFetcher from, PartitionFetch part, Slot position, ByteBuffer batches, ResponseBuffer buffer);
+
         /** Handles one partition of a current response. To keep its data, retain the buffer. */
         void onPartition(
                 SourceFetcher from,
@@ -112,21 +129,21 @@ final class SourceFetcher {
         void onUnusable(SourceFetcher from, String text);
     }
 
-    /** @param rate common to all connections of the mirror */
+    /** @param throttle common to all connections of the mirror */
     SourceFetcher(
             MirrorContext mirror,
             SourceCluster source,
             int node,
-            ByteRate rate,
+            FetchThrottle throttle,
             FlightBudget budget,
             Listener listener) {
         this.budget = budget;
-        this.rate = rate;
+        this.throttle = throttle;
         this.mirror = mirror;
         this.source = source;
         this.node = node;
         this.listener = listener;
-        this.connector = new FetchConnector(mirror.executor(), source, node);
+        this.connector = new FetchConnector(mirror.executor(), source, node, ms -> window.onRoundTrip(ms));
         this.versionMax = source.fetchVersionMax();
         budget.join();
     }
@@ -156,7 +173,7 @@ final class SourceFetcher {
 
     /** The quota or throttle that limits fetching, or null. */
     String slowedBy() {
-        return slowedBy;
+        return slowedBy == null && catchUp != null ? catchUp.slowedBy() : slowedBy;
     }
 
     /** The time of the last response; -1 before the first. */
@@ -218,12 +235,20 @@ final class SourceFetcher {
 
     /** Sets the position for the next request. */
     void move(PartitionFetch part, Slot slot) {
-        session.put(part.sourceKey(), slot);
+        backlog(part).ifPresentOrElse(backlog -> backlog.move(slot), () -> session.put(part.sourceKey(), slot));
+    }
+
+    private Optional<Backlog> backlog(PartitionFetch part) {
+        return catchUp == null ? Optional.empty() : catchUp.find(part);
+    }
+
+    boolean isCatchingUp(PartitionFetch part) {
+        return backlog(part).isPresent();
     }
 
     /** The leader epoch in the partition's requests, or -1 if this fetcher does not have it. */
     int epochOf(PartitionFetch part) {
-        Slot slot = session.slot(part.sourceKey());
+        Slot slot = backlog(part).map(Backlog::position).orElseGet(() -> session.slot(part.sourceKey()));
         return slot == null ? -1 : slot.leaderEpoch();
     }
 
@@ -233,11 +258,15 @@ final class SourceFetcher {
         }
         session.remove(part.sourceKey());
         unreported.remove(part);
+        if (catchUp != null) {
+            catchUp.remove(part);
+        }
         pumpSoon();
     }
 
     void close() {
         if (!closed) {
+            endCatchUp();
             budget.leave();
             connector.close();
             if (connected() && session.id() != 0) {
@@ -262,11 +291,90 @@ final class SourceFetcher {
     }
 
     private void pump() {
+        pumpSession();
+        if (catchUp == null) {
+            return;
+        }
+        long nowMs = mirror.executor().elapsedMs();
+        if (!catchUp.isEmpty()) {
+            catchUpUsedAtMs = nowMs;
+            catchUp.pump();
+        } else if (nowMs - catchUpUsedAtMs > CATCH_UP_IDLE_MS) {
+            endCatchUp();
+        }
+    }
+
+    private void endCatchUp() {
+        if (catchUp != null) {
+            catchUp.close();
+            catchUp = null;
+        }
+    }
+
+    /** Moves the partitions that a response has left behind from the session to the catch-up. */
+    private void moveBacklogs(Map<PartitionFetch, Slot> reported, int responseBytes, long tookMs) {
+        reported.forEach((part, requested) -> {
+            Slot position = session.slot(part.sourceKey());
+            if (position == null || !part.assignment().isTracked() || !hasBacklog(part, requested, position)) {
+                return;
+            }
+            if (catchUp == null) {
+                window.start(responseBytes, tookMs);
+                catchUp = new CatchUp(mirror, source, connection, throttle, budget, window, this);
+            }
+            session.remove(part.sourceKey());
+            part.assignment().onLeftSession();
+            catchUp.add(part, position, version);
+        });
+    }
+
+    private boolean hasBacklog(PartitionFetch part, Slot requested, Slot position) {
+        boolean advanced = position.offset() > requested.offset();
+        boolean crowdedOut = position.equals(requested) && mirror.executor().nowMs() - part.caughtUpAtMs() > RECENT_MS;
+        return position.offset() < part.sourceEnd()
+                && (advanced || crowdedOut)
+                && part.assignment().mayLeaveSession(position.offset());
+    }
+
+    @Override
+    public void onRangeResponse() {
+        onAnyResponse();
+        catchUpUsedAtMs = mirror.executor().elapsedMs();
+        if (session.isEmpty()) {
+            slowedBy = null;
+            throttled = false;
+        }
+    }
+
+    private void onAnyResponse() {
+        previousResponseAtMs = respondedAtMs;
+        respondedAtMs = mirror.executor().nowMs();
+        source.reachable();
+    }
+
+    @Override
+    public void append(PartitionFetch part, Slot position, ByteBuffer batches, ResponseBuffer buffer) {
+        listener.onBatches(this, part, position, batches, buffer);
+    }
+
+    @Override
+    public void takeBack(PartitionFetch part, Slot position) {
+        session.put(part.sourceKey(), position);
+        unreported.add(part);
+        pumpSoon();
+    }
+
+    @Override
+    public boolean isSessionThrottled() {
+        return paused && slowedBy != null;
+    }
+
+    private void pumpSession() {
         if (closed
                 || inFlight
                 || paused
                 || connector.busy()
-                || parts.isEmpty()
+                || session.isEmpty()
                 || unappended > UNAPPENDED_RESPONSES_MAX) {
             return;
         }
@@ -278,11 +386,12 @@ final class SourceFetcher {
             return;
         }
         if (source.probes().needsQuota(node)) {
-            slowedBy = SOURCE_QUOTA;
-            pauseFor(YIELD_MS);
+            slowedBy = FetchThrottle.SOURCE_QUOTA;
+            pauseFor(FetchThrottle.YIELD_MS);
             return;
         }
         if (versionMax != source.fetchVersionMax()) {
+            endCatchUp();
             versionMax = source.fetchVersionMax();
             session.reset();
             uncompared.addAll(parts.values());
@@ -300,23 +409,23 @@ final class SourceFetcher {
             }
         }
         long nowMs = mirror.executor().elapsedMs();
-        long wait = Math.max(rate.delayMs(nowMs), budget.delayMs(nowMs));
+        long wait = throttle.delayMs();
         if (wait > 0) {
-            slowedBy = "throttled by throttle.rate or mirror.replication.throttled.rate";
+            slowedBy = FetchThrottle.OWN_THROTTLE;
             pauseFor(Math.min(wait, THROTTLE_MAX_MS));
             paced = true;
             return;
         }
         FetchPlan.Limits most = mirror.config().fetch();
-        FetchPlan.Limits limits = FetchPlan.within(
-                most, Math.min(size.within(most.responseBytes()), Math.min(rate.burst(), budget.burst())));
+        FetchPlan.Limits limits =
+                FetchPlan.within(most, Math.min(size.within(most.responseBytes()), throttle.bytesPerSecond()));
         long granted = budget.take(FetchPlan.shareMin(limits), limits.responseBytes(), this::budgetIsBack);
         if (granted == 0) {
             waitingForBudget = true;
             return;
         }
         boolean byId = withoutId == 0 && supportedVersion >= FetchRequests.BY_ID;
-        int version = byId ? supportedVersion : Math.min(supportedVersion, FetchRequests.BY_ID - 1);
+        version = byId ? supportedVersion : Math.min(supportedVersion, FetchRequests.BY_ID - 1);
         if (byId != sessionById) {
             session.reset(); // a session is by name or by id, never both
             sessionById = byId;
@@ -326,7 +435,7 @@ final class SourceFetcher {
         Plan<SourceKey> plan = alone == null ? session.next() : session.alone(alone);
         FetchRequestData request =
                 FetchRequests.of(plan, FetchPlan.within(limits, granted), version, source::fencingEpoch);
-        if (alone != null) {
+        if (alone != null || sharesConnection()) {
             request.setMaxWaitMs(0); // do not delay the other partitions
         }
         inFlight = true;
@@ -348,6 +457,10 @@ final class SourceFetcher {
                 });
     }
 
+    private boolean sharesConnection() {
+        return catchUp != null && catchUp.needsSessionConnection();
+    }
+
     private void budgetIsBack() {
         mirror.executor().post(() -> {
             waitingForBudget = false;
@@ -357,17 +470,9 @@ final class SourceFetcher {
 
     private void onResponse(Connection used, Plan<SourceKey> plan, long granted, long sentAtMs, Reply reply) {
         long nowMs = mirror.executor().elapsedMs();
-        rate.spend(reply.sizeInBytes(), nowMs);
-        budget.received(reply.sizeInBytes(), nowMs);
-        long more = reply.sizeInBytes() - granted;
-        if (more > 0) {
-            budget.takeMore(more);
-        }
-        // The unused part of the grant is returned immediately.
-        long held = more > 0 ? granted + more : reply.sizeInBytes();
-        if (held < granted) {
-            budget.give(granted - held);
-        }
+        int held = reply.sizeInBytes();
+        throttle.spend(held);
+        budget.settle(granted, held);
         ResponseBuffer buffer = new ResponseBuffer(
                 reply, () -> budget.give(held), () -> mirror.executor().post(this::appended));
         unappended++;
@@ -378,9 +483,8 @@ final class SourceFetcher {
             inFlight = false;
             suspects.remove(alone);
             connector.succeeded();
-            previousResponseAtMs = respondedAtMs;
-            respondedAtMs = mirror.executor().nowMs();
-            source.reachable();
+            window.onRoundTrip(nowMs - sentAtMs);
+            onAnyResponse();
             FetchResponseData body = (FetchResponseData) reply.body();
             if (body.errorCode() != 0) {
                 onSessionError(Errors.forCode(body.errorCode()));
@@ -390,6 +494,7 @@ final class SourceFetcher {
             source.learn(body.nodeEndpoints());
             measuredBeforeMs = measuredAtMs;
             boolean anyRecords = false;
+            Map<PartitionFetch, Slot> reported = new LinkedHashMap<>();
             for (FetchResponseData.FetchableTopicResponse topic : body.responses()) {
                 String name = topic.topicId().equals(Uuid.ZERO_UUID) ? topic.topic() : names.get(topic.topicId());
                 for (FetchResponseData.PartitionData data : topic.partitions()) {
@@ -399,20 +504,25 @@ final class SourceFetcher {
                     if (!records && data.errorCode() == 0 && data.preferredReadReplica() >= 0) {
                         source.onRedirect();
                     }
-                    onPartition(plan, name, topic.topicId(), data, buffer);
+                    onPartition(plan, name, topic.topicId(), data, buffer, reported);
                 }
             }
             throttled = body.throttleTimeMs() > 0 && body.responses().isEmpty();
             if (!throttled && alone == null) {
                 measuredAtMs = requestedAtMs;
                 requestUnreported(plan);
+                if (anyRecords && !closed && suspects.isEmpty()) {
+                    moveBacklogs(reported, held, nowMs - sentAtMs);
+                }
             }
-            slowedBy = body.throttleTimeMs() > 0 ? SOURCE_QUOTA : null;
+            slowedBy = body.throttleTimeMs() > 0 ? FetchThrottle.SOURCE_QUOTA : null;
             if (body.throttleTimeMs() > 0) {
                 pauseFor(Math.min(body.throttleTimeMs(), THROTTLE_MAX_MS));
             } else if (source.redirects() && !anyRecords) {
                 // A redirecting leader responds without waiting.
                 pauseFor(Math.max(0, sentAtMs + mirror.config().fetch().waitMs() - nowMs));
+            } else if (sharesConnection() && !anyRecords) {
+                pauseFor(Math.max(0, sentAtMs + POLL_MS - nowMs));
             }
         } finally {
             buffer.walked();
@@ -421,7 +531,12 @@ final class SourceFetcher {
     }
 
     private void onPartition(
-            Plan<SourceKey> plan, String name, Uuid id, FetchResponseData.PartitionData data, ResponseBuffer buffer) {
+            Plan<SourceKey> plan,
+            String name,
+            Uuid id,
+            FetchResponseData.PartitionData data,
+            ResponseBuffer buffer,
+            Map<PartitionFetch, Slot> reported) {
         if (name == null) {
             return; // removed meanwhile
         }
@@ -433,13 +548,14 @@ final class SourceFetcher {
         Slot requested = session.asked(key, plan.number());
         PartitionFetch part = parts.get(key);
         if (requested != null && part != null) {
+            reported.put(part, requested);
             listener.onPartition(this, part, requested, data, buffer);
         }
     }
 
     /** An incremental response omits an unchanged partition that was removed and added again. Only a full fetch tells its high watermark. */
     private void requestUnreported(Plan<SourceKey> plan) {
-        unreported.removeIf(part -> part.assignment().responded());
+        unreported.removeIf(part -> part.assignment().isTracked());
         if (unreported.removeIf(part -> session.asked(part.sourceKey(), plan.number()) != null) && !plan.full()) {
             session.reset();
         }
@@ -486,8 +602,8 @@ final class SourceFetcher {
         if (paused && paced) {
             pauseTimer.cancel();
             paused = false;
-            pumpSoon();
         }
+        pumpSoon();
     }
 
     private void onConnected(Connection made) {
@@ -528,6 +644,8 @@ final class SourceFetcher {
         if (connection != null) {
             connection.close();
         }
+        endCatchUp();
+        window = new LinkWindow();
         if (inFlight && malformed(why)) {
             suspect(why);
         }

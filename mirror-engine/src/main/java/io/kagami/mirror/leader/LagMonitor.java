@@ -171,7 +171,10 @@ final class LagMonitor {
         if (!part.fetch().isAssigned()) {
             return heldBack.test(part.fetch()) ? Stall.PRIORITY : Stall.NOT_FETCHING;
         }
-        return fetch.slowedBy() != null ? Stall.THROTTLED : Stall.NO_DATA;
+        if (fetch.slowedBy() != null) {
+            return Stall.THROTTLED;
+        }
+        return part.fetch().isCatchingUp() && !part.fetch().isWriting() ? Stall.LINK_BUSY : Stall.NO_DATA;
     }
 
     Optional<Stall> stall(PartitionLifecycle part) {

@@ -184,12 +184,14 @@ class CompactionGapSimulationTest {
     void anOutageOfTheSourceCountsAndSoDoesOneOfTheBrokerItself() {
         begin(COMPACTED);
         away(100_000);
-        write(1);
+        // Two batches: the simulated source may report the newest as written during the fetch.
+        write(2);
         assertGaps(1);
         world.ledger.entries.clear();
         world.executor.crash();
         world.broker.lives++;
-        write(1);
+
+        write(2);
         world.run(100_000);
         world.startMirror();
         assertGaps(1);

@@ -18,9 +18,15 @@ class MutantTest {
 
     private static final List<Mutant> ALL = List.of(
             mutant(
+                    "a range is taken as proof of a hole before it",
+                    "G, what",
+                    1,
+                    in("mirror/core/RangePlan", "first.span().startOffset() > logEndOffset", "false"),
+                    in("mirror/core/BatchSpan", "logEndOffset == requested", "logEndOffset <= requested")),
+            mutant(
                     "an empty throttled response counts as a measurement",
                     "Z, a lag",
-                    30,
+                    76,
                     in(
                             "mirror/fetch/SourceFetcher",
                             "body.throttleTimeMs() > 0 && body.responses().isEmpty()",
@@ -28,7 +34,7 @@ class MutantTest {
             mutant(
                     "a drain trusts the partitions that it knows",
                     "A, after a drain",
-                    276,
+                    35,
                     in("mirror/coordinator/DrainRun", "onSource.partitions().size() != parts.size()", "false"),
                     in("mirror/coordinator/DrainRun", "source.partitions(topic.name()) > topic.partitions()", "false")),
             mutant(
@@ -42,14 +48,14 @@ class MutantTest {
             mutant(
                     "an answer is appended wherever the log ends",
                     "D, no offset",
-                    1669,
+                    874,
                     in("mirror/runtime/SimBroker", "log.end != expectedEndOffset", "false"),
                     in("mirror/fetch/FetchResponseHandler", "walk.firstOffset() != requested.offset()", "false"),
                     in("mirror/fetch/FetcherPool", "|| part.isWriting()", "")),
             mutant(
                     "epochs of batches are not held against the leader's",
                     "B, every",
-                    1,
+                    12,
                     in("mirror/core/BatchRules", "walk.maxEpoch() > facts.metadataEpoch()", "false"),
                     in("mirror/core/BatchRules", "fence.action() == Action.FAIL", "false"),
                     in("mirror/core/BatchRules", "fence.action() == Action.FENCE", "false"),
@@ -60,13 +66,13 @@ class MutantTest {
             mutant(
                     "only the last batch's epoch is looked at",
                     "B, every",
-                    4,
+                    12,
                     in("log/core/BatchWalker", "epoch >= 0 && epoch < maxEpoch", "false"),
                     in("mirror/core/BatchRules", "walk.maxEpoch()", "walk.lastEpoch()")),
             mutant(
                     "a late answer is appended by a mirror that is closed",
                     "W, one writer",
-                    29,
+                    4,
                     in("mirror/fetch/SourceFetcher", "used != connection || closed", "used != connection"),
                     in(
                             "mirror/fetch/SourceFetcher",
@@ -76,7 +82,7 @@ class MutantTest {
             mutant(
                     "a log that diverged is cut to its high watermark",
                     "P, when",
-                    2,
+                    13,
                     in(
                             "mirror/align/Alignment",
                             "then.found(at, common);",
@@ -84,7 +90,7 @@ class MutantTest {
             mutant(
                     "after an unclean election only replicas in sync are awaited",
                     "M, no replica",
-                    729,
+                    556,
                     in(
                             "mirror/align/LogTruncator",
                             "replicasApart(part.id(), all)",
@@ -92,7 +98,7 @@ class MutantTest {
             mutant(
                     "a failed partition goes on without alignment",
                     "S, states",
-                    2,
+                    6,
                     in("mirror/core/Lifecycle", "s.previous() == MIRRORING\n", "true\n")),
             mutant(
                     "the cluster id is looked at only once",
@@ -102,7 +108,7 @@ class MutantTest {
             mutant(
                     "the topic id is not looked at",
                     "B, every",
-                    22,
+                    44,
                     in(
                             "mirror/source/SourceCluster",
                             "return now.equals(Uuid.ZERO_UUID)",
@@ -110,7 +116,7 @@ class MutantTest {
             mutant(
                     "a cut has no entry in the ledger",
                     "R, what",
-                    3,
+                    1,
                     in(
                             "mirror/align/LogTruncator",
                             ".thenCompose(salvaged -> mirror.ledger().add(entry(part, plan, at, salvaged)))",
@@ -138,7 +144,7 @@ class MutantTest {
             mutant(
                     "a partition is fetched on while it is paused",
                     "S, states",
-                    15,
+                    1,
                     in(
                             "mirror/leader/PartitionLifecycle",
                             "shared.fetchers().stop(fetch);\n        quiescing = true;",
@@ -154,7 +160,7 @@ class MutantTest {
             mutant(
                     "state epochs are not compared",
                     "S, states",
-                    119,
+                    11,
                     in("mirror/runtime/SimBroker", "epoch != expectedStateEpoch", "false")),
             mutant(
                     "a command that the state forbids is answered with success",
@@ -167,17 +173,17 @@ class MutantTest {
             mutant(
                     "committed offsets are bound by the log end",
                     "C, committed",
-                    518,
+                    82,
                     in("mirror/status/FencedOffset", "log.highWatermark()", "log.endOffset()")),
             mutant(
                     "committed offsets go back",
                     "C, committed",
-                    30,
+                    22,
                     in("mirror/core/GroupRules", "ahead && changed", "ahead")),
             mutant(
                     "the log start follows beyond the log end",
                     "log start past",
-                    3,
+                    11,
                     in("mirror/fetch/LogStartFollower", "part.sourceStart() > part.reached(at.endOffset())", "false"),
                     in(
                             "mirror/fetch/LogStartFollower",

@@ -269,4 +269,8 @@ final class SimClient implements ClusterClient {
         });
         return body;
     }
+
+    long openConnections() {
+        return connections.stream().filter(Connection::open).count();
+    }
 }

@@ -9,9 +9,11 @@ import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.codec.MalformedFrame;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
@@ -105,7 +107,7 @@ final class SimConnection implements Connection {
             return CompletableFuture.failedFuture(new ConnectionClosed("closed", null));
         }
         inFlight.add(future);
-        sim.after(1 + sim.latency(30), () -> {
+        sim.after(source.link == null ? 1 + sim.latency(30) : source.link.oneWayMs(), () -> {
             if (future.isDone()) {
                 return;
             }
@@ -115,6 +117,11 @@ final class SimConnection implements Connection {
                 answer(future, source.groups.fetch(node.id(), offsets), 100);
             } else if (request instanceof MetadataRequestData) {
                 answer(future, new MetadataResponseData().setClusterId(source.clusterId), 100);
+            } else if (request instanceof FetchRequestData ranges
+                    && ranges.sessionEpoch() < 0
+                    && ranges.sessionId() == 0) {
+                begin(ranges, versionMax);
+                fetchRanges(future, ranges);
             } else {
                 begin((FetchRequestData) request, versionMax);
                 fetch(future, (FetchRequestData) request, true);
@@ -124,7 +131,7 @@ final class SimConnection implements Connection {
     }
 
     private void answer(CompletableFuture<Reply> future, ApiMessage body, int size) {
-        sim.after(sim.latency(30), () -> {
+        transmit(size, () -> {
             if (size > source.frameBytesMax && open()) {
                 // as the client does when it reads the length of such a frame
                 String why = "a frame of " + size + " bytes, at most " + source.frameBytesMax + " are accepted";
@@ -197,6 +204,43 @@ final class SimConnection implements Connection {
                 .setThrottleTimeMs(source.throttleMs)
                 .setResponses(new ArrayList<>(topics.values()));
         answer(future, body, size);
+    }
+
+    /** A request outside the session, which it leaves unchanged. */
+    private void fetchRanges(CompletableFuture<Reply> future, FetchRequestData request) {
+        source.fetches++;
+        FetchResponseData body = new FetchResponseData().setThrottleTimeMs(source.throttleMs);
+        int bytes = 0;
+        for (FetchTopic topic : request.topics()) {
+            FetchableTopicResponse response = topic(topic.topicId(), topic.topic());
+            body.responses().add(response);
+            for (FetchPartition partition : topic.partitions()) {
+                Cached cached = new Cached();
+                cached.asked = partition;
+                cached.name = topic.topic();
+                if (fetchVersion >= 12 && partition.lastFetchedEpoch() < 0 && partition.fetchOffset() > 0) {
+                    source.rangesAhead++;
+                }
+                PartitionData data = read(
+                        new Key(topic.topicId(), partition.partition()),
+                        cached,
+                        request.maxBytes() - bytes,
+                        bytes == 0);
+                bytes += data.records().sizeInBytes();
+                response.partitions().add(data);
+            }
+        }
+        int throttleMs =
+                source.throttleMs > 0 && sim.chance(source.emptied) ? source.throttleMs : source.overQuotaMs(bytes);
+        answer(future, throttleMs > 0 ? throttled(request, throttleMs) : body, throttleMs > 0 ? 60 : 100 + bytes);
+    }
+
+    private void transmit(int size, Runnable deliver) {
+        if (source.link == null) {
+            sim.after(sim.latency(30), deliver);
+        } else {
+            source.link.send(this, size, deliver);
+        }
     }
 
     private FetchResponseData throttled(FetchRequestData request, int throttleMs) {
@@ -329,7 +373,10 @@ final class SimConnection implements Connection {
     private MemoryRecords batches(SimSourceLog log, long from, int bytesMax, boolean atLeastOne) {
         List<Batch> chosen = new ArrayList<>();
         int bytes = 0;
-        for (Batch batch : log.history.values()) {
+        byte[] partial = new byte[0];
+        for (Batch batch : log.history
+                .tailMap(Objects.requireNonNullElse(log.history.floorKey(from), 0L))
+                .values()) {
             if (batch.next() <= from) {
                 continue;
             }
@@ -337,14 +384,16 @@ final class SimConnection implements Connection {
                 break;
             }
             if (bytes + batch.bytes().length > bytesMax && !(chosen.isEmpty() && atLeastOne)) {
+                partial = Arrays.copyOf(
+                        batch.bytes(), source.link == null || chosen.isEmpty() ? 0 : Math.max(0, bytesMax - bytes));
                 break;
             }
             chosen.add(batch);
             bytes += batch.bytes().length;
         }
-        ByteBuffer buffer = ByteBuffer.allocate(bytes);
+        ByteBuffer buffer = ByteBuffer.allocate(bytes + partial.length);
         chosen.forEach(batch -> buffer.put(batch.bytes()));
-        buffer.flip();
+        buffer.put(partial).flip();
         if (bytes > 0 && sim.chance(source.flips)) {
             flip(buffer, chosen, log.shown());
         }

@@ -60,6 +60,10 @@ final class SimSource {
     Errors refused = Errors.NONE;
     /** A byte-rate quota over all fetches, or null. */
     SimQuota quota;
+    /** Null for random delays without a bandwidth limit. */
+    SimLink link;
+    /** Ranges that a catch-up requested without knowing the batch before them. */
+    int rangesAhead;
     /** Fetches that wait less than this return no records, as reads from the remote store of Kafka 3.6 and 3.7 do. */
     int remoteReadMs;
     /** Metadata reports leader epochs that are too low by this much, as before version 9 during a reassignment. */

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -37,6 +38,7 @@ final class Swarm {
     /** What can happen. */
     enum Trouble {
         PRODUCE,
+        BACKLOG,
         ELECT,
         ELECT_UNCLEAN,
         ZOMBIE,
@@ -212,6 +214,7 @@ final class Swarm {
         SimSourceLog log = source.topics.isEmpty() ? null : source.randomLog();
         int node = 1 + sim.random.nextInt(3);
         switch (trouble) {
+            case BACKLOG -> IntStream.range(0, 12).forEach(i -> produce(log));
             case PRODUCE -> produce(log);
             case ELECT -> elect(log);
             case ELECT_UNCLEAN, ZOMBIE, SOURCE_CRASH, TRIM, CLEAN -> lose(trouble, log);

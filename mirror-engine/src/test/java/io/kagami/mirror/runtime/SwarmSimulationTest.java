@@ -22,15 +22,18 @@ class SwarmSimulationTest {
         int appends = 0;
         int drains = 0;
         int zeroLags = 0;
+        int rangesAhead = 0;
         boolean chosen = System.getProperty("seed") != null || System.getProperty("seeds") != null;
         for (long seed : chosen ? MirrorSimulationTest.seeds(0) : IN_THE_BUILD) {
             SimWorld world = Swarm.run(seed);
             appends += world.broker.appends;
             drains += world.claims.drains;
+            rangesAhead += world.source.rangesAhead;
             zeroLags += world.claims.zeroLags;
         }
         assertThat(appends).isPositive();
         if (!chosen) {
+            assertThat(rangesAhead).as("ranges fetched ahead of the log end").isGreaterThan(1000);
             assertThat(drains).as("successful drains that were checked").isGreaterThan(100);
             assertThat(zeroLags).as("lags of 0 that were checked").isGreaterThan(1000);
         }

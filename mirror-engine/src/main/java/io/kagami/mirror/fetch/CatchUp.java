@@ -1,0 +1,360 @@
+package io.kagami.mirror.fetch;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.core.FetchPlan;
+import io.kagami.mirror.core.FetchSession;
+import io.kagami.mirror.core.FetchSession.Plan;
+import io.kagami.mirror.core.FetchSession.Slot;
+import io.kagami.mirror.core.LinkWindow;
+import io.kagami.mirror.core.LogDensity;
+import io.kagami.mirror.core.RangePlan.Range;
+import io.kagami.mirror.fetch.Backlog.Requested;
+import io.kagami.mirror.source.FetchRequests;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.client.Reply;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+
+/**
+ * Fetches the backlogs of one fetcher's partitions outside its session, with several requests in flight. This fills a long link, and leaves the session to the
+ * partitions that are caught up. A catch-up ends with the session's connection. Used on the mirror's loop only.
+ */
+final class CatchUp {
+    private static final int PARTITIONS_PER_REQUEST = 500;
+    private static final long MEMORY_RETRY_MS = 20;
+    private static final long PAUSE_MAX_MS = 60_000;
+    /** How long a full window may take. On the session's connection, caught-up partitions wait for it. */
+    private static final long SHARED_WINDOW_MS = 1000;
+
+    private static final long WINDOW_MS = 2500;
+    /** A window spends at most a second's throttle divided by this, because the session waits for that debt too. */
+    private static final int THROTTLE_DIVISOR = 2;
+
+    /** The fetcher whose partitions these are. */
+    interface Owner {
+        void onRangeResponse();
+
+        /** Validates and appends batches that continue the log. */
+        void append(PartitionFetch part, Slot position, ByteBuffer batches, ResponseBuffer buffer);
+
+        /** The partition continues in the session. */
+        void takeBack(PartitionFetch part, Slot position);
+
+        /** Whether the session waits for a throttle or a quota, in which case it goes first. */
+        boolean isSessionThrottled();
+    }
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final int node;
+    private final FetchThrottle throttle;
+    private final FlightBudget budget;
+    private final LinkWindow window;
+    private final RangeConnections connections;
+    private final Owner owner;
+    /** The least recently requested comes first. */
+    private final Map<PartitionFetch, Backlog> backlogs = new LinkedHashMap<>();
+
+    private int version;
+    private LogDensity lastDensity = LogDensity.UNKNOWN;
+    /** Bytes that are requested, or received and not yet appended. */
+    private long heldBytes;
+
+    private long pausedUntilMs;
+    private MirrorExecutor.Cancel timer = () -> {};
+    private String slowedBy;
+    private boolean closed;
+
+    CatchUp(
+            MirrorContext mirror,
+            SourceCluster source,
+            Connection session,
+            FetchThrottle throttle,
+            FlightBudget budget,
+            LinkWindow window,
+            Owner owner) {
+        this.mirror = mirror;
+        this.source = source;
+        this.node = session.node().id();
+        this.throttle = throttle;
+        this.budget = budget;
+        this.window = window;
+        this.owner = owner;
+        this.connections = new RangeConnections(mirror, source, session, window, this::pump);
+        budget.joinCatchUp();
+    }
+
+    /** @param fetchVersion the version of the session that has just validated this position */
+    void add(PartitionFetch part, Slot position, int fetchVersion) {
+        version = backlogs.isEmpty() ? fetchVersion : Math.min(version, fetchVersion);
+        backlogs.put(part, new Backlog(part, position, source.fencingEpoch(position.leaderEpoch()) >= 0));
+        rememberDensity(part);
+    }
+
+    private void rememberDensity(PartitionFetch part) {
+        if (part.density().measured()) {
+            lastDensity = part.density();
+        }
+    }
+
+    Optional<Backlog> find(PartitionFetch part) {
+        return Optional.ofNullable(backlogs.get(part));
+    }
+
+    void remove(PartitionFetch part) {
+        Optional.ofNullable(backlogs.remove(part)).ifPresent(Backlog::end);
+    }
+
+    boolean isEmpty() {
+        return backlogs.isEmpty();
+    }
+
+    /** Whether a long poll on the session's connection would delay this catch-up. */
+    boolean needsSessionConnection() {
+        return !isEmpty() && (connections.isEmpty() || connections.isGrowing());
+    }
+
+    /** The quota or throttle that limits it, or null. */
+    String slowedBy() {
+        return isEmpty() ? null : slowedBy;
+    }
+
+    /** Sends as many requests as the window, the throttle and the memory budget allow. */
+    void pump() {
+        timer.cancel();
+        if (isEmpty() || source.isWrongCluster()) {
+            return;
+        }
+        connections.resize(window.isLong() && mirror.options().extraConnections() ? window.requests() : 0);
+        long delayMs = delayMs();
+        if (delayMs > 0) {
+            timer = mirror.executor().after(Math.min(delayMs, PAUSE_MAX_MS), this::pump);
+            return;
+        }
+        boolean sent = !owner.isSessionThrottled();
+        while (sent && window.hasRoom() && connections.hasIdle()) {
+            sent = sendNext();
+        }
+    }
+
+    private long delayMs() {
+        long quotaMs = Math.max(
+                pausedUntilMs - mirror.executor().elapsedMs(),
+                source.probes().needsQuota(node) ? FetchThrottle.YIELD_MS : 0);
+        long throttleMs = throttle.delayMs();
+        if (quotaMs > 0 || throttleMs > 0) {
+            slowedBy = quotaMs > 0 ? FetchThrottle.SOURCE_QUOTA : FetchThrottle.OWN_THROTTLE;
+        }
+        return Math.max(quotaMs, throttleMs);
+    }
+
+    private int requestBytes() {
+        long durationMs = Math.min(
+                connections.isEmpty() ? SHARED_WINDOW_MS : WINDOW_MS,
+                mirror.config().fetchTimeoutMs() / 8);
+        long windowBytesMax = Math.min(throttle.bytesPerSecond() / THROTTLE_DIVISOR, budget.catchUpShare() * 2 / 3);
+        int wanted = Math.min(
+                window.requestBytes(lastDensity.batchBytes(), durationMs),
+                Math.min(
+                        mirror.config().fetch().responseBytes(),
+                        mirror.options().frameBytesMax() / 2));
+        return (int) Math.max(1, Math.min(wanted, windowBytesMax / window.requests()));
+    }
+
+    private boolean sendNext() {
+        int size = requestBytes();
+        // Ranges that wait behind a gap may use up the share. The request that fills the gap must still go out.
+        boolean full = heldBytes + size > Math.min(budget.catchUpShare(), 3L * window.requests() * size);
+        Map<Backlog, Range> chosen = nextRanges(size, full);
+        if (chosen.isEmpty()) {
+            return false;
+        }
+        if (!budget.tryTake(size)) {
+            dropWaitingRanges();
+            timer = mirror.executor().after(MEMORY_RETRY_MS, this::pump);
+            return false;
+        }
+        List<Requested> ranges = new ArrayList<>();
+        chosen.forEach((backlog, range) -> {
+            ranges.add(backlog.request(range));
+            backlogs.put(backlog.part(), backlogs.remove(backlog.part()));
+        });
+        send(ranges, size);
+        return true;
+    }
+
+    private void send(List<Requested> ranges, int size) {
+        heldBytes += size;
+        Map<SourceKey, Slot> slots = new LinkedHashMap<>();
+        ranges.forEach(range -> slots.put(range.backlog().part().sourceKey(), range.slot()));
+        FetchRequestData request = FetchRequests.of(
+                new Plan<>(0, 0, FetchSession.FINAL_EPOCH, true, slots, List.of()),
+                new FetchPlan.Limits(mirror.config().fetch().waitMs(), 1, size, size),
+                version,
+                source::fencingEpoch);
+        Exchange exchange = new Exchange(
+                connections.acquire(),
+                ranges,
+                size,
+                window.onRequest(mirror.executor().elapsedMs()),
+                mirror.executor().nowMs());
+        mirror.onLoop(
+                exchange.connection().send(request, version),
+                reply -> onResponse(exchange, reply),
+                failure -> onFailure(exchange));
+    }
+
+    /** Without a request in flight, memory that waits behind a gap would never be returned. */
+    private void dropWaitingRanges() {
+        if (window.isIdle()) {
+            backlogs.values().forEach(Backlog::dropRanges);
+        }
+    }
+
+    private record Exchange(
+            Connection connection, List<Requested> ranges, int granted, LinkWindow.Ticket ticket, long requestedAtMs) {}
+
+    /** Takes one range from each partition in turn, while they fit into one response. */
+    private Map<Backlog, Range> nextRanges(int size, boolean onlyUnblocking) {
+        Map<Backlog, Range> ranges = new LinkedHashMap<>();
+        int room = size;
+        boolean ledByMissed = false;
+        for (Backlog backlog : backlogs.values()) {
+            Range range = backlog.next(Math.min(size, mirror.config().rangeBytesMax()), lastDensity)
+                    .filter(next -> next.unblocks() || !onlyUnblocking)
+                    .orElse(null);
+            if (range == null) {
+                continue;
+            }
+            // Partitions that a full response left out share a request; each still leads one in the end.
+            if (ranges.isEmpty()) {
+                ledByMissed = backlog.mustLead();
+            } else if ((backlog.mustLead() && !ledByMissed)
+                    || range.expectedBytes() > Math.min(room, range.bytesMax())
+                    || ranges.size() == PARTITIONS_PER_REQUEST) {
+                break;
+            }
+            ranges.put(backlog, range);
+            room -= range.expectedBytes();
+        }
+        return ranges;
+    }
+
+    private void onResponse(Exchange exchange, Reply reply) {
+        int bytes = reply.sizeInBytes();
+        long nowMs = mirror.executor().elapsedMs();
+        throttle.spend(bytes);
+        budget.settle(exchange.granted(), bytes);
+        heldBytes += bytes - exchange.granted();
+        connections.release(exchange.connection());
+        ResponseBuffer buffer = new ResponseBuffer(
+                reply, () -> budget.give(bytes), () -> mirror.executor().post(() -> {
+                    heldBytes -= bytes;
+                    pump();
+                }));
+        try {
+            FetchResponseData body = (FetchResponseData) reply.body();
+            slowedBy = null;
+            if (body.throttleTimeMs() > 0) {
+                pausedUntilMs = Math.max(pausedUntilMs, nowMs + Math.min(body.throttleTimeMs(), PAUSE_MAX_MS));
+                window.onSetback(exchange.ticket(), nowMs);
+            } else {
+                window.onResponse(exchange.ticket(), bytes, throttle.bytesPerSecond(), nowMs);
+            }
+            if (!closed) {
+                owner.onRangeResponse();
+                accept(exchange, body, buffer);
+            }
+        } finally {
+            buffer.walked();
+            pump();
+        }
+    }
+
+    private void accept(Exchange exchange, FetchResponseData body, ResponseBuffer buffer) {
+        boolean overQuota = body.throttleTimeMs() > 0 && body.responses().isEmpty();
+        for (int i = 0; i < exchange.ranges().size(); i++) {
+            Requested range = exchange.ranges().get(i);
+            Backlog backlog = range.backlog();
+            PartitionFetch part = backlog.part();
+            if (backlog.isEnded()) {
+                continue;
+            }
+            if (overQuota) {
+                backlog.onMissed(range.range());
+            }
+            boolean usable = (overQuota
+                            || backlog.onResponse(
+                                    range,
+                                    partitionData(body, part.sourceKey()),
+                                    buffer,
+                                    i == 0,
+                                    exchange.requestedAtMs()))
+                    && backlog.drain((batches, held) -> owner.append(part, backlog.position(), batches, held));
+            rememberDensity(part);
+            if (!usable) {
+                reject(backlog);
+            } else if (backlog.isCaughtUp()) {
+                giveBack(backlog);
+            }
+        }
+    }
+
+    private static PartitionData partitionData(FetchResponseData body, SourceKey key) {
+        return body.responses().stream()
+                .filter(topic -> topic.topicId().equals(Uuid.ZERO_UUID)
+                        ? key.topic().equals(topic.topic())
+                        : key.topicId().equals(topic.topicId()))
+                .flatMap(topic -> topic.partitions().stream())
+                .filter(data -> data.partitionIndex() == key.partition())
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** The session repeats the fetch, and reports the cause if it persists. */
+    private void onFailure(Exchange exchange) {
+        budget.give(exchange.granted());
+        heldBytes -= exchange.granted();
+        window.onSetback(exchange.ticket(), mirror.executor().elapsedMs());
+        if (!closed) {
+            mirror.meters().fetchError("CONNECTION_LOST");
+            connections.onFailure(exchange.connection());
+            exchange.ranges().forEach(range -> reject(range.backlog()));
+            pump();
+        }
+    }
+
+    private void reject(Backlog backlog) {
+        if (!backlog.isEnded()) {
+            backlog.part().assignment().keepInSession(backlog.position().offset());
+            giveBack(backlog);
+        }
+    }
+
+    private void giveBack(Backlog backlog) {
+        if (!backlog.isEnded()) {
+            remove(backlog.part());
+            owner.takeBack(backlog.part(), backlog.position());
+        }
+    }
+
+    /** Returns all partitions to the session and closes the additional connections. */
+    void close() {
+        closed = true;
+        timer.cancel();
+        List.copyOf(backlogs.values()).forEach(this::giveBack);
+        connections.close();
+        budget.leaveCatchUp();
+    }
+}

@@ -1,0 +1,130 @@
+package io.kagami.mirror.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.EngineOptions;
+import io.kagami.mirror.fetch.FlightBudget;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Catch-up over a simulated link with default fetch settings. All times are virtual. */
+class LongLinkSimulationTest {
+    private static final int BATCH_BYTES = 64_000;
+
+    private final SimWorld world = new SimWorld(1);
+    private long backlogBytes;
+    private long connectionsMax;
+
+    private void prepare(int roundTripMs, double megabytesPerSecond, double perConnection) {
+        world.configs.remove("fetch.max.bytes");
+        world.configs.remove("fetch.response.max.bytes");
+        world.source.link = new SimLink(world.sim, roundTripMs, megabytesPerSecond, perConnection);
+        world.budget = new FlightBudget(EngineOptions.DEFAULT.inFlightBytesMax());
+        world.broker.journal = 0;
+        world.broker.disk = 0;
+    }
+
+    /** @param spread batch sizes vary by up to this share */
+    private List<SimSourceLog> createTopic(String name, int partitions, int megabytes, double spread) {
+        List<SimSourceLog> logs = world.source.create(name, partitions).partitions;
+        logs.forEach(log -> log.leader = 1);
+        for (int batch = 0; batch < megabytes * 1_000_000 / BATCH_BYTES; batch++) {
+            int bytes = (int) (BATCH_BYTES * (1 + spread * (2 * world.sim.random.nextDouble() - 1)));
+            logs.get(batch % partitions).appendLarge(bytes);
+            backlogBytes += bytes;
+        }
+        return logs;
+    }
+
+    private void start(EngineOptions options) {
+        world.startMirror();
+        world.executor.post(() -> world.mirror.configure(options));
+        assertThat(world.sim.runUntil(() -> world.broker.appends > 0, 60_000)).isTrue();
+    }
+
+    /** Returns the rate in MB/s. */
+    private double catchUp() {
+        long startMs = world.sim.nowMs();
+        while (world.copied() < world.source.topics.get("t0").partitions.size()) {
+            world.run(20);
+            connectionsMax = Math.max(connectionsMax, world.client.openConnections());
+            assertThat(world.budget.used()).isLessThan(EngineOptions.DEFAULT.inFlightBytesMax());
+            assertThat(world.sim.nowMs() - startMs).isLessThan(300_000);
+        }
+        world.assertEqual();
+        return backlogBytes / 1000.0 / (world.sim.nowMs() - startMs);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "200, 10, 1, 0",
+        "200, 10, 1, 0.5",
+        "200, 10, 6, 0.5",
+        "200, 10, 200, 0.5",
+        "80, 60, 1, 0",
+        "80, 60, 1, 0.5",
+        "80, 60, 6, 0.5",
+        "20, 120, 1, 0.5"
+    })
+    void aBacklogFillsTheLinkAndAnIdleMirrorKeepsOneConnection(
+            int roundTripMs, int rate, int partitions, double spread) {
+        prepare(roundTripMs, rate, rate);
+        createTopic("t0", partitions, Math.min(300, 20 * rate), spread);
+        start(EngineOptions.DEFAULT);
+        assertThat(catchUp() / rate).as("share of the link").isGreaterThan(0.85);
+        assertThat((double) world.source.link.bytes() / backlogBytes)
+                .as("bytes on the link per byte stored")
+                .isLessThan(1.05);
+        world.run(15_000);
+        assertThat(world.client.openConnections()).isOne();
+        assertThat(world.client.open).as("unreleased responses").isEmpty();
+    }
+
+    @Test
+    void connectionsAreAddedWhileEachIsLimitedByLoss() {
+        prepare(100, 100, 0.7);
+        createTopic("t0", 1, 300, 0.5);
+        start(EngineOptions.DEFAULT);
+        assertThat(catchUp()).isGreaterThan(8 * 0.7);
+    }
+
+    @Test
+    void aConfiguredNumberOfFetchersIsALimit() {
+        prepare(80, 20, 20);
+        createTopic("t0", 1, 200, 0);
+        EngineOptions usual = EngineOptions.DEFAULT;
+        world.configs.put("groups.include", "");
+        start(new EngineOptions(
+                usual.refreshIntervalMs(),
+                1,
+                usual.retry(),
+                usual.inFlightBytesMax(),
+                usual.frameBytesMax(),
+                usual.bytesPerSecond(),
+                usual.sourceHosts(),
+                false));
+        assertThat(catchUp()).isGreaterThan(17);
+        assertThat(connectionsMax).isOne();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"200, 5, ''", "200, 100, 1000000", "0, 1000, 1000000"})
+    void aCaughtUpPartitionDoesNotWaitBehindABacklog(int roundTripMs, int rate, String throttle) {
+        prepare(roundTripMs, rate, rate);
+        world.configs.put("throttle.rate", throttle);
+        createTopic("t0", 40, 200, 0.5);
+        SimSourceLog small = createTopic("t1", 1, 0, 0).get(0);
+        start(EngineOptions.DEFAULT);
+        world.run(3_000);
+        for (int record = 0; record < 20; record++) {
+            small.appendLarge(10);
+            world.run(1_500);
+            assertThat(world.status("t1").fetch().mirroredEnd()).isEqualTo(small.end);
+        }
+        assertThat(world.source.link.bytes())
+                .as("the backlog is still being copied")
+                .isBetween(28_000_000L, throttle.isEmpty() ? backlogBytes : 37_000_000L);
+    }
+}
