@@ -35,6 +35,11 @@ public final class Bench {
             rows.forEach(row -> System.out.println(row.name() + (row.ofTargets() ? "  (of the targets)" : "")));
             return;
         }
+        if (!options.reportOnly()) {
+            try (KagamiServer server = KagamiServer.start(options.dir().resolve("kagami"), options, "first-start")) {
+                server.awaitClassDataArchive();
+            }
+        }
         List<String> failures = run(options, rows);
         // Netty and Kafka's clients have threads of their own; all that was started has been ended
         System.exit(failures.isEmpty() ? 0 : 1);
@@ -60,6 +65,7 @@ public final class Bench {
     private static void measure(Row row, Lab lab, Results results, List<String> failures) throws IOException {
         for (int run = 1; run <= lab.options().runs(); run++) {
             List<String> systems = new ArrayList<>(row.systems());
+            systems.removeIf(system -> !lab.options().measures(system));
             // nobody always goes first
             Collections.rotate(systems, 1 - run);
             for (String system : systems) {

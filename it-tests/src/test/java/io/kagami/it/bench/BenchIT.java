@@ -33,6 +33,7 @@ class BenchIT {
                         .isPositive();
             }
         }
+        assertThat(results.spread("catchup-none-6", Systems.WRITE, "log MB/s")).isPresent();
         assertThat(Files.readString(dir.resolve("results.json"))).contains("\"machine\"", "catchup-none-6", "\"mm2\"");
     }
 

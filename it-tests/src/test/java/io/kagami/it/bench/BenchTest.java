@@ -163,6 +163,38 @@ class BenchTest {
         assertThat(verdict(results, "start of an empty broker")).isEqualTo("aim reached");
     }
 
+    @Test
+    void aLongCopyNeedsItsSizeAndMayBeLimitedByTheDisk() throws IOException {
+        Results results = Results.open(dir.resolve("results.jsonl"));
+        results.add(new Measurement("catchup-none-1", Systems.KAGAMI, 1, Map.of("log MB/s", 900.0, "log GiB", 2.0)));
+        results.add(new Measurement("catchup-none-1", Systems.FOLLOWER, 1, Map.of("log MB/s", 100.0)));
+        assertThat(verdict(results, "catchup-none-1 at 4 GiB against follower")).isEqualTo("not measured");
+        results.add(new Measurement("catchup-tiny-6", Systems.KAGAMI, 1, Map.of("log MB/s", 460.0, "log GiB", 4.0)));
+        results.add(new Measurement("catchup-tiny-6", Systems.FOLLOWER, 1, Map.of("log MB/s", 450.0)));
+        assertThat(verdict(results, "catchup-tiny-6 at 4 GiB against follower")).isEqualTo("MISSED");
+        results.add(new Measurement("catchup-tiny-6", Systems.WRITE, 1, Map.of("log MB/s", 500.0)));
+        assertThat(verdict(results, "catchup-tiny-6 at 4 GiB against follower")).isEqualTo("must holds (disk-bound)");
+    }
+
+    @Test
+    void theAimForLagDependsOnTheRoundTrip() throws IOException {
+        Results results = Results.open(dir.resolve("results.jsonl"));
+        results.add(new Measurement("link-80ms-6", Systems.KAGAMI, 1, Map.of(LagProbe.P99, 400.0)));
+        results.add(new Measurement("link-200ms-6", Systems.KAGAMI, 1, Map.of(LagProbe.P99, 400.0)));
+        assertThat(verdict(results, "link-80ms-6 caught-up lag p99")).isEqualTo("must holds");
+        assertThat(verdict(results, "link-200ms-6 caught-up lag p99")).isEqualTo("aim reached");
+    }
+
+    @Test
+    void onlyTheChosenSystemsAreMeasured() throws Exception {
+        List<String> measured = new ArrayList<>();
+        Options options = options("--systems", "kagami");
+        Bench.run(options, List.of(new Counted("row", true, measured)));
+        assertThat(measured).isEmpty();
+        assertThat(options.measures(Systems.KAGAMI)).isTrue();
+        assertThatThrownBy(() -> options("--systems", "kagmi")).hasMessageContaining("kagmi");
+    }
+
     private static String verdict(Results results, String target) {
         return Targets.lines(results).stream()
                 .filter(line -> line.get(0).equals(target))

@@ -16,10 +16,12 @@ final class Catalogue {
     static List<Row> all() {
         List<Row> rows = new ArrayList<>();
         for (String codec : CODECS) {
-            rows.add(new CatchUpRow(codec, 6, false));
-            rows.add(new CatchUpRow(codec, 1, false));
+            rows.add(new CatchUpRow(codec, 6, CatchUpRow.Variant.PLAIN));
+            rows.add(new CatchUpRow(codec, 1, CatchUpRow.Variant.PLAIN));
         }
-        rows.add(new CatchUpRow("none", 6, true));
+        rows.add(new CatchUpRow("none", 6, CatchUpRow.Variant.SASL_SSL));
+        rows.add(new CatchUpRow("none", 6, CatchUpRow.Variant.TINY_BATCHES));
+        rows.addAll(LinkRow.all());
         rows.add(new KillRow());
         rows.add(new LagRow(PACED_RATE));
         rows.add(new LagRow(FAST_RATE));

@@ -13,21 +13,41 @@ import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.common.TopicPartition;
 
 /** How fast a filled topic arrives: Kagami, MirrorMaker 2 with its destination broker, and a second broker that becomes a replica. */
-record CatchUpRow(String codec, int partitions, boolean saslSsl) implements Row {
+record CatchUpRow(String codec, int partitions, Variant variant) implements Row {
     private static final int FOLLOWER_NODE = 2;
     private static final Duration PATIENCE = Duration.ofMinutes(5);
     private static final Duration SOON = Duration.ofMinutes(1);
     private static final Duration LOOK = Duration.ofMillis(20);
 
+    enum Variant {
+        PLAIN,
+        SASL_SSL,
+        /** One 100-byte record per batch. The size of the topic includes the batch headers. */
+        TINY_BATCHES
+    }
+
     @Override
     public String name() {
-        return "catchup-" + (saslSsl ? "sasl-ssl" : codec) + "-" + partitions;
+        String kind =
+                switch (variant) {
+                    case PLAIN -> codec;
+                    case SASL_SSL -> "sasl-ssl";
+                    case TINY_BATCHES -> "tiny";
+                };
+        return "catchup-" + kind + "-" + partitions;
     }
 
     @Override
     public List<String> systems() {
-        // A follower would replicate over the PLAINTEXT inter-broker listener.
-        return saslSsl ? List.of(Systems.KAGAMI, Systems.MM2) : List.of(Systems.KAGAMI, Systems.MM2, Systems.FOLLOWER);
+        return switch (variant) {
+            case PLAIN ->
+                codec.equals("none")
+                        ? List.of(Systems.KAGAMI, Systems.MM2, Systems.FOLLOWER, Systems.WRITE)
+                        : List.of(Systems.KAGAMI, Systems.MM2, Systems.FOLLOWER);
+            // A follower would replicate over the PLAINTEXT inter-broker listener.
+            case SASL_SSL -> List.of(Systems.KAGAMI, Systems.MM2);
+            case TINY_BATCHES -> List.of(Systems.KAGAMI, Systems.FOLLOWER, Systems.WRITE);
+        };
     }
 
     @Override
@@ -48,11 +68,16 @@ record CatchUpRow(String codec, int partitions, boolean saslSsl) implements Row 
 
     @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
-        String topic = lab.filled(codec, partitions);
+        String topic = variant == Variant.TINY_BATCHES
+                ? lab.filledWithTinyBatches(partitions, records(lab))
+                : lab.filled(codec, partitions);
         Machine.settle();
         return switch (system) {
             case Systems.KAGAMI -> kagami(topic, run, lab);
             case Systems.MM2 -> mirrorMaker(topic, lab);
+            case Systems.WRITE ->
+                PlainWrite.measure(
+                        lab.dir("write"), Directories.logBytes(lab.source().dataOf(1), topic, partitions));
             default -> follower(topic, lab);
         };
     }
@@ -61,10 +86,10 @@ record CatchUpRow(String codec, int partitions, boolean saslSsl) implements Row 
         try (KagamiServer server = KagamiServer.start(lab.dir("kagami"), lab.options(), name() + "-" + run);
                 RawClient client = new RawClient(server.port())) {
             long asked = System.nanoTime();
-            server.mirror(lab.sourceClient(saslSsl), topic);
+            server.mirror(lab.sourceClient(variant == Variant.SASL_SSL), topic);
             return Copying.measure(
                     () -> client.count(topic, partitions),
-                    whole(topic, lab.options().records(), lab),
+                    whole(topic, records(lab), lab),
                     asked,
                     List.of(server.pid()),
                     sourcePid(lab),
@@ -79,13 +104,18 @@ record CatchUpRow(String codec, int partitions, boolean saslSsl) implements Row 
                 RawClient client = new RawClient(destination.port(1))) {
             long asked = System.nanoTime();
             try (MirrorMaker mm2 = MirrorMaker.start(
-                    lab.dir("mm2"), lab.sourceClient(saslSsl), destination.bootstrap(), topic, codec, true)) {
+                    lab.dir("mm2"),
+                    lab.sourceClient(variant == Variant.SASL_SSL),
+                    destination.bootstrap(),
+                    topic,
+                    codec,
+                    true)) {
                 return Copying.measure(
                         () -> {
                             mm2.requireAlive();
                             return client.count(topic, partitions);
                         },
-                        whole(topic, lab.options().records(), lab),
+                        whole(topic, records(lab), lab),
                         asked,
                         List.of(mm2.pid(), destination.process(1).pid()),
                         sourcePid(lab),
@@ -137,9 +167,19 @@ record CatchUpRow(String codec, int partitions, boolean saslSsl) implements Row 
     private Copying.Whole whole(String topic, long total, Lab lab) throws Exception {
         return new Copying.Whole(
                 total,
-                lab.options().records(),
-                lab.options().recordBytes(),
+                records(lab),
+                variant == Variant.TINY_BATCHES
+                        ? TinyBatches.RECORD_BYTES
+                        : lab.options().recordBytes(),
                 Directories.logBytes(lab.source().dataOf(1), topic, partitions));
+    }
+
+    private long records(Lab lab) {
+        if (variant != Variant.TINY_BATCHES) {
+            return lab.options().records();
+        }
+        long partitionBytes = ((long) lab.options().sizeMiB() << 20) / partitions;
+        return (partitionBytes / TinyBatches.BATCH_BYTES + 1) * partitions;
     }
 
     private static Duration box(Lab lab) {

@@ -85,6 +85,7 @@ final class Copying {
         figures.put("source CPU s/GiB", sourceCpu / gib);
         figures.put(
                 "peak RSS MiB", pids.stream().mapToDouble(ProcessUse::peakMiB).sum());
+        figures.put("log GiB", whole.logBytes() / MIB / 1024);
         figures.put("copied share", share);
         figures.put("measured s", time);
         figures.put("first byte s", (began - asked) / 1e9);

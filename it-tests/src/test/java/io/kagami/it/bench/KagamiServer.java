@@ -5,6 +5,7 @@ import io.kagami.it.Checkout;
 import io.kagami.it.Ports;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
@@ -100,6 +101,23 @@ final class KagamiServer implements AutoCloseable {
         });
     }
 
+    /** After a first start the launcher creates an archive in the background, which must not overlap with a measurement. */
+    void awaitClassDataArchive() throws IOException {
+        String option = "-XX:DumpLoadedClassList=";
+        for (String argument :
+                Files.readString(Path.of("/proc/" + pid() + "/cmdline")).split("\0", -1)) {
+            if (argument.startsWith(option)) {
+                Progress.say("waiting for the class-data archive");
+                Path list = Path.of(argument.substring(option.length()));
+                Wait.until(
+                        "the launcher has removed " + list,
+                        Duration.ofMinutes(5),
+                        Duration.ofMillis(100),
+                        () -> !Files.exists(list));
+            }
+        }
+    }
+
     int port() {
         return port;
     }
@@ -129,6 +147,19 @@ final class KagamiServer implements AutoCloseable {
             if (response.errorCode() != 0) {
                 throw new IllegalStateException("Kagami refused the mirror: " + response.errorMessage());
             }
+        }
+    }
+
+    /** Adds a topic to the mirror. */
+    void startTopic(String topic) {
+        try (Wire wire = wire()) {
+            MirrorResponse response = wire.mirrors(
+                    PrivateApi.START_MIRROR_TOPICS,
+                    new MirrorTopicsRequest("bench", List.of(topic), List.of(), List.of()),
+                    MirrorResponse.class);
+            wire.check(response.errorCode(), response.errorMessage(), "Cannot start " + topic);
+            response.topics()
+                    .forEach(result -> wire.check(result.errorCode(), result.errorMessage(), "Cannot start " + topic));
         }
     }
 

@@ -1,11 +1,13 @@
 package io.kagami.it.bench;
 
 import io.kagami.cli.demo.ForkedKafka;
+import io.kagami.it.Ports;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +38,8 @@ final class Lab implements AutoCloseable {
     private final Options options;
     private ForkedKafka source;
     private SecuredListener secured;
+    private ForkedKafka.Listener distant;
+    private int relayPort;
     private Pair pair;
 
     Lab(Options options) {
@@ -63,8 +67,12 @@ final class Lab implements AutoCloseable {
             props.put("message.max.bytes", "4194304");
             secured = new SecuredListener(dir("certificates"));
             props.putAll(secured.brokerConfig());
-            source = ForkedKafka.start(new ForkedKafka.Options(
-                    KAFKA_VERSION, FOLLOWER_NODE, dir("source"), props, KAFKA_HEAP, secured.extensions()));
+            distant = new ForkedKafka.Listener("DISTANT", "PLAINTEXT", Ports.free());
+            relayPort = Ports.free();
+            ForkedKafka.Extensions listeners =
+                    new ForkedKafka.Extensions(List.of(secured.listener(), distant), List.of(), List.of());
+            source = ForkedKafka.start(
+                    new ForkedKafka.Options(KAFKA_VERSION, FOLLOWER_NODE, dir("source"), props, KAFKA_HEAP, listeners));
             secured.createUser(source.bootstrap());
             source.stop(FOLLOWER_NODE);
         }
@@ -81,6 +89,19 @@ final class Lab implements AutoCloseable {
         return saslSsl ? secured.clientConfig() : Map.of("bootstrap.servers", sourceBootstrap());
     }
 
+    /** Opens a link to the source. The first call restarts the source, so that the listener behind the relay advertises the relay. */
+    Relay relay(Link link) throws Exception {
+        source();
+        Path file = dir("source").resolve("node1.properties");
+        String config = Files.readString(file);
+        if (config.contains(distant.address())) {
+            source.stop(1);
+            Files.writeString(file, config.replace(distant.address(), "127.0.0.1:" + relayPort));
+            source.resume(1);
+        }
+        return new Relay(relayPort, distant.port(), link);
+    }
+
     /** An empty broker to mirror into, for MirrorMaker 2. */
     ForkedKafka destination() throws IOException {
         return ForkedKafka.start(new ForkedKafka.Options(
@@ -95,30 +116,65 @@ final class Lab implements AutoCloseable {
         return topic;
     }
 
+    /** Like {@link #filled}, with {@link TinyBatches}. The number of records must be a multiple of the partitions. */
+    String filledWithTinyBatches(int partitions, long records) throws Exception {
+        String topic = "filled-tiny-" + partitions + "-" + options.sizeMiB();
+        if (createUnlessFilled(topic, partitions, records)) {
+            source.stop(1);
+            for (int p = 0; p < partitions; p++) {
+                TinyBatches.write(source.dataOf(1).resolve(topic + "-" + p), records / partitions);
+            }
+            force(topic);
+            source.resume(1);
+            requireRecords(topic, partitions, records);
+        }
+        return topic;
+    }
+
     void fill(String topic, String codec, int partitions, long records) throws Exception {
-        String bootstrap = sourceBootstrap();
-        try (RawClient client = new RawClient(source.port(1))) {
-            if (client.count(topic, partitions) == records) {
-                return;
-            }
-            Progress.say("filling " + topic + " with " + records + " records");
-            if (client.ends(topic, partitions)[0] >= 0) {
-                Payloads.delete(bootstrap, topic);
-            }
-            Payloads.create(bootstrap, new NewTopic(topic, onNodeOne(partitions)));
+        if (createUnlessFilled(topic, partitions, records)) {
             Map<String, Object> config = Map.of(
                     ProducerConfig.COMPRESSION_TYPE_CONFIG, codec,
                     ProducerConfig.BATCH_SIZE_CONFIG, SOURCE_BATCH_BYTES,
                     ProducerConfig.LINGER_MS_CONFIG, LINGER_MS);
-            try (KafkaProducer<byte[], byte[]> producer = Payloads.producer(bootstrap, config)) {
+            try (KafkaProducer<byte[], byte[]> producer = Payloads.producer(sourceBootstrap(), config)) {
                 Payloads.send(producer, topic, partitions, records, options.recordBytes());
             }
-            long written = client.count(topic, partitions);
-            if (written != records) {
-                throw new IllegalStateException(topic + " has " + written + " records, not " + records);
-            }
+            requireRecords(topic, partitions, records);
+            force(topic);
         }
-        force(topic);
+    }
+
+    /** Returns true if the topic is now new and empty. */
+    private boolean createUnlessFilled(String topic, int partitions, long records) throws Exception {
+        if (Files.exists(source().dataOf(1).resolve(topic + "-0"))) {
+            if (count(topic, partitions) == records) {
+                return false;
+            }
+            Payloads.delete(sourceBootstrap(), topic);
+        }
+        Progress.say("filling " + topic + " with " + records + " records");
+        Payloads.create(sourceBootstrap(), new NewTopic(topic, onNodeOne(partitions)));
+        return true;
+    }
+
+    private void requireRecords(String topic, int partitions, long records) throws IOException {
+        long written = count(topic, partitions);
+        if (written != records) {
+            throw new IllegalStateException(topic + " has " + written + " records, not " + records);
+        }
+    }
+
+    /** A restarted source responds before all of its partitions have a leader. */
+    private long count(String topic, int partitions) throws IOException {
+        try (RawClient client = new RawClient(source.port(1))) {
+            Wait.until(
+                    topic + " has leaders",
+                    Duration.ofMinutes(1),
+                    Duration.ofMillis(50),
+                    () -> client.serves(topic, partitions));
+            return client.count(topic, partitions);
+        }
     }
 
     static Map<Integer, List<Integer>> onNodeOne(int partitions) {

@@ -15,8 +15,10 @@ import java.util.Set;
  * @param recordBytes of one record's value
  * @param codecs only rows of these; empty = any
  * @param partitions only rows with these; empty = any
+ * @param systems only these are measured; empty = all
  * @param runs of the rows that targets are about; all others run once
  * @param boxSeconds a catch-up is measured for at most this long after its first byte
+ * @param linkSeconds the backlog of a link row takes this long at the full rate
  * @param pacedSeconds a paced load is measured for this long
  * @param readSeconds a consumer reads for at least this long
  * @param connections idle connections to open; a quarter as many again are active
@@ -33,8 +35,10 @@ record Options(
         int recordBytes,
         Set<String> codecs,
         Set<String> partitions,
+        Set<String> systems,
         int runs,
         int boxSeconds,
+        int linkSeconds,
         int pacedSeconds,
         int readSeconds,
         int connections,
@@ -51,9 +55,11 @@ record Options(
               --broker-size MIB   record bytes of each run against one broker           [1024]
               --record-size BYTES                                                       [1024]
               --codec LIST        only rows of these codecs (none, lz4, zstd)           [any]
-              --partitions LIST   only rows with so many partitions (1, 6)              [any]
+              --partitions LIST   only rows with so many partitions (1, 6, 200)         [any]
+              --systems LIST      only these systems, such as kagami,follower,write     [all]
               --runs N            runs of each row that a target is about               [5]
               --box SECONDS       a catch-up is measured at most so long                [20]
+              --link SECONDS      backlog of a link row, as time at the full rate       [12]
               --paced SECONDS     a paced load is measured so long                      [6]
               --read SECONDS      a consumer reads at least so long                     [10]
               --connections N     idle connections; N/4 more are active                 [2000]
@@ -73,6 +79,8 @@ record Options(
             "--record-size",
             "--codec",
             "--partitions",
+            "--systems",
+            "--link",
             "--runs",
             "--box",
             "--paced",
@@ -104,8 +112,10 @@ record Options(
                 number(given, "--record-size", 1024),
                 Set.copyOf(list(given.getOrDefault("--codec", ""))),
                 Set.copyOf(list(given.getOrDefault("--partitions", ""))),
+                systems(given),
                 number(given, "--runs", 5),
                 number(given, "--box", 20),
+                number(given, "--link", 12),
                 number(given, "--paced", 6),
                 number(given, "--read", 10),
                 number(given, "--connections", 2000),
@@ -122,6 +132,18 @@ record Options(
 
     long brokerRecords() {
         return Math.max(1, ((long) brokerMiB << 20) / recordBytes);
+    }
+
+    boolean measures(String system) {
+        return systems.isEmpty() || systems.contains(system);
+    }
+
+    private static Set<String> systems(Map<String, String> given) {
+        List<String> systems = list(given.getOrDefault("--systems", ""));
+        if (!Systems.ALL.containsAll(systems)) {
+            throw new IllegalArgumentException("--systems takes any of " + Systems.ALL + ", not " + systems);
+        }
+        return Set.copyOf(systems);
     }
 
     private static List<String> list(String text) {

@@ -78,7 +78,7 @@ final class Report {
         if (size >= 100 || size == 0) {
             return String.format(Locale.ROOT, "%.0f", value);
         }
-        return String.format(Locale.ROOT, size >= 10 ? "%.1f" : size >= 1 ? "%.2f" : "%.3f", value);
+        return String.format(Locale.ROOT, size >= 10 ? "%.1f" : size >= 1.1 ? "%.2f" : "%.3f", value);
     }
 
     private static String sizes(Options options) {

@@ -27,8 +27,8 @@ final class SecuredListener {
         ca = new CertificateAuthority(Directories.fresh(dir), "bench-ca");
     }
 
-    ForkedKafka.Extensions extensions() {
-        return new ForkedKafka.Extensions(List.of(listener), List.of(), List.of());
+    ForkedKafka.Listener listener() {
+        return listener;
     }
 
     Map<String, String> brokerConfig() throws Exception {

@@ -1,5 +1,7 @@
 package io.kagami.it.bench;
 
+import java.util.List;
+
 /** Names of what is measured, as they stand in tables and result files. */
 final class Systems {
     static final String KAGAMI = "kagami";
@@ -13,6 +15,11 @@ final class Systems {
     static final String KAFKA = "kafka";
     /** No broker at all: one thread sends a file, another discards it. */
     static final String SENDFILE = "sendfile";
+
+    /** No broker at all: one thread writes as many bytes to a file as the others copy. */
+    static final String WRITE = "write";
+
+    static final List<String> ALL = List.of(KAGAMI, MM2, MM2_DEFAULT, FOLLOWER, KAFKA, SENDFILE, WRITE);
 
     private Systems() {}
 }

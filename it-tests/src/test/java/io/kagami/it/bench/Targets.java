@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalDouble;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * What Kagami has to reach on the machine where the others were measured too: the bound that must hold, the one that is aimed at, and
@@ -14,6 +15,7 @@ final class Targets {
     private static final String NONE_1 = "catchup-none-1";
     private static final String ZSTD_6 = "catchup-zstd-6";
     private static final String SASL_SSL = "catchup-sasl-ssl-6";
+    private static final String TINY = "catchup-tiny-6";
     private static final String PRODUCE_16 = "produce-none-all-16k";
     private static final String PRODUCE_128 = "produce-none-all-128k";
     private static final String CONSUME = "consume-none";
@@ -32,6 +34,10 @@ final class Targets {
     private static final String STOP_MANY = "stop-10000";
     private static final String GROUPS = "groups-10000";
 
+    private static final double LONG_COPY_GIB = 4;
+    /** A copy that reaches this share of a plain write is limited by the disk. */
+    private static final double DISK_BOUND = 0.9;
+
     /** Which side of its bounds a measured value has to be on. */
     enum Side {
         AT_LEAST(">="),
@@ -48,16 +54,27 @@ final class Targets {
         }
     }
 
-    /** One line. */
+    /** One line. A value that misses the must still counts as met if the run was {@code diskBound}. */
     record Target(
-            String what, Side side, double must, double aim, String unit, Function<Results, OptionalDouble> value) {
+            String what,
+            Side side,
+            double must,
+            double aim,
+            String unit,
+            Function<Results, OptionalDouble> value,
+            Predicate<Results> diskBound) {
+        Target(String what, Side side, double must, double aim, String unit, Function<Results, OptionalDouble> value) {
+            this(what, side, must, aim, unit, value, results -> false);
+        }
+
         List<String> line(Results results) {
             OptionalDouble measured = value.apply(results);
+            String belowMust = diskBound.test(results) ? "must holds (disk-bound)" : "MISSED";
             String verdict = measured.isEmpty()
                     ? "not measured"
                     : side.holds(measured.getAsDouble(), aim)
                             ? "aim reached"
-                            : side.holds(measured.getAsDouble(), must) ? "must holds" : "MISSED";
+                            : side.holds(measured.getAsDouble(), must) ? "must holds" : belowMust;
             return List.of(
                     what,
                     side.sign + " " + Report.number(must) + unit,
@@ -84,6 +101,7 @@ final class Targets {
                 NONE_1,
                 ZSTD_6,
                 SASL_SSL,
+                TINY,
                 PRODUCE_16,
                 PRODUCE_128,
                 CONSUME,
@@ -106,6 +124,8 @@ final class Targets {
     private static List<Target> all() {
         List<Target> all = new ArrayList<>();
         mirroring(all);
+        longCopies(all);
+        longLinks(all);
         brokers(all);
         sizes(all);
         return all;
@@ -148,6 +168,49 @@ final class Targets {
             all.add(plain("kill -9: " + what + " batches", Side.AT_MOST, 0, 0, "", KILL, what + " batches"));
         }
         all.add(plain("kill -9: next new record", Side.AT_MOST, 5, 2, " s", KILL, "outage s"));
+    }
+
+    private static void longCopies(List<Target> all) {
+        for (String row : List.of(NONE_6, NONE_1, TINY)) {
+            String what = row + " at 4 GiB";
+            Target write = times(what + " against write", Side.AT_LEAST, 0, DISK_BOUND, row, "log MB/s", Systems.WRITE);
+            Target follower =
+                    times(what + " against follower", Side.AT_LEAST, 1.2, 3, row, "log MB/s", Systems.FOLLOWER);
+            Target resident = plain(what + " peak RSS", Side.AT_MOST, 384, 256, " MiB", row, "peak RSS MiB");
+            all.add(ofLongCopy(
+                    row, follower, results -> write.value().apply(results).orElse(0) >= DISK_BOUND));
+            all.add(ofLongCopy(row, write, results -> false));
+            all.add(ofLongCopy(row, resident, results -> false));
+        }
+    }
+
+    /** A run with a smaller topic counts as not measured. */
+    private static Target ofLongCopy(String row, Target target, Predicate<Results> diskBound) {
+        return new Target(
+                target.what(),
+                target.side(),
+                target.must(),
+                target.aim(),
+                target.unit(),
+                results -> median(results, row, Systems.KAGAMI, "log GiB").orElse(0) >= LONG_COPY_GIB
+                        ? target.value().apply(results)
+                        : OptionalDouble.empty(),
+                diskBound);
+    }
+
+    private static void longLinks(List<Target> all) {
+        for (LinkRow link : LinkRow.all()) {
+            String row = link.name();
+            if (!link.throttled()) {
+                all.add(plain(row + " share of the link", Side.AT_LEAST, 85, 97, " %", row, LinkRow.SHARE));
+                all.add(plain(row + " bytes per byte stored", Side.AT_MOST, 1.05, 1.01, "", row, LinkRow.OVERHEAD));
+            }
+            if (link.measuresLag()) {
+                double aim = 2.0 * link.link().roundTripMs() + 100;
+                all.add(plain(row + " caught-up lag p99", Side.AT_MOST, 3000, aim, " ms", row, LagProbe.P99));
+            }
+            all.add(plain(row + " peak RSS", Side.AT_MOST, 384, 256, " MiB", row, "peak RSS MiB"));
+        }
     }
 
     private static void brokers(List<Target> all) {
