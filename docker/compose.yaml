@@ -27,6 +27,7 @@ services:
       - "127.0.0.1:9092:9092"
     volumes:
       - kagami-data:/data
+    init: true
     stop_grace_period: 30s
 
   prometheus:

@@ -35,6 +35,10 @@ class ScriptTest {
     @BeforeAll
     static void distribution() throws IOException {
         home = dir.resolve("a place/kagami");
+        install(home);
+    }
+
+    static void install(Path home) throws IOException {
         Files.createDirectories(home.resolve("lib"));
         Files.createDirectories(home.resolve("bin"));
         for (String script : List.of("kagami", "kafka-cluster-mirrors.sh")) {
@@ -54,6 +58,10 @@ class ScriptTest {
     /** JUnit would warn of every link that leads out of the directory it removes. */
     @AfterAll
     static void removeLinks() throws IOException {
+        unlinkJars(home);
+    }
+
+    static void unlinkJars(Path home) throws IOException {
         try (Stream<Path> jars = Files.list(home.resolve("lib"))) {
             for (Path jar : jars.filter(Files::isSymbolicLink).toList()) {
                 Files.delete(jar);
@@ -159,6 +167,9 @@ class ScriptTest {
                 .redirectError(err.toFile());
         builder.environment().put("JAVA_HOME", javaHome.toString());
         builder.environment().keySet().removeIf(name -> name.startsWith("KAGAMI_") || name.startsWith("JAVA_TOOL"));
+        // An empty cache makes every run a first start.
+        builder.environment()
+                .put("XDG_CACHE_HOME", Files.createTempDirectory(dir, "cache").toString());
         Process process = builder.start();
         process.getOutputStream().close();
         assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
