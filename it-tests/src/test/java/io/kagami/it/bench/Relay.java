@@ -1,6 +1,7 @@
 package io.kagami.it.bench;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
@@ -108,7 +109,7 @@ final class Relay implements AutoCloseable {
     Relay(int port, int targetPort, Link link) throws IOException {
         this.link = link;
         this.targetPort = targetPort;
-        listener = ServerSocketChannel.open().bind(new InetSocketAddress(HOST, port));
+        listener = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
         threads.execute(this::accept);
     }
 
@@ -139,7 +140,8 @@ final class Relay implements AutoCloseable {
 
     private void serve(SocketChannel client) {
         try (client;
-                SocketChannel target = SocketChannel.open(new InetSocketAddress(HOST, targetPort))) {
+                SocketChannel target =
+                        SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), targetPort))) {
             client.setOption(StandardSocketOptions.TCP_NODELAY, true);
             target.setOption(StandardSocketOptions.TCP_NODELAY, true);
             parkUntil(System.nanoTime() + link.roundTripNanos());
