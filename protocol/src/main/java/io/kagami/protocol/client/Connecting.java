@@ -60,8 +60,8 @@ final class Connecting {
     /** The longest time for which an address is tried before the next one is tried too. */
     private static final long HEAD_START_MS_MAX = 1_000;
 
-    /** One being received, one being appended, one waiting for that. */
-    private static final int FRAMES_REUSED = 3;
+    /** Per event loop; enough for the responses that a catch-up has in flight. */
+    private static final int FRAMES_REUSED = 32;
 
     private static final Executor BLOCKING = Transports.blocking("connect");
 

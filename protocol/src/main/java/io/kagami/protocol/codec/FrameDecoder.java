@@ -46,7 +46,7 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
     /**
      * Frames of a server that answers with much data.
      *
-     * @param reusedMax how many large buffers the connection keeps
+     * @param reusedMax how many large buffers the event loop keeps
      */
     public static FrameDecoder reusing(int frameBytesMax, int reusedMax) {
         return new FrameDecoder(frameBytesMax, new FrameMemory(frameBytesMax, reusedMax));
