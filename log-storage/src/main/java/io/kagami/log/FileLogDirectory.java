@@ -250,6 +250,11 @@ public final class FileLogDirectory implements LogDirectory {
     }
 
     @Override
+    public Optional<Path> rootOf(LogName name) {
+        return get(name).map(log -> root());
+    }
+
+    @Override
     public boolean stoppedCleanly(LogName name) {
         return clean && found.contains(name);
     }

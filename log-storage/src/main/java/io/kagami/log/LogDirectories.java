@@ -239,6 +239,15 @@ public final class LogDirectories implements LogDirectory {
     }
 
     @Override
+    public Optional<Path> rootOf(LogName name) {
+        Optional<PartitionLog> log = get(name);
+        return open().stream()
+                .filter(directory -> log.isPresent() && directory.get(name).equals(log))
+                .map(FileLogDirectory::root)
+                .findFirst();
+    }
+
+    @Override
     public boolean stoppedCleanly(LogName name) {
         return open().stream().anyMatch(directory -> directory.stoppedCleanly(name));
     }

@@ -21,6 +21,9 @@ public interface LogDirectory extends AutoCloseable {
 
     Optional<PartitionLog> get(LogName name);
 
+    /** The entry of {@code log.dirs} that has the log. Does not access the disk. */
+    Optional<Path> rootOf(LogName name);
+
     /**
      * Whether the log came out of a clean stop, so that it surely has every record that readers of it have seen. After a crash of the machine it may lack
      * some, and offsets that they had are given anew. Says nothing of what happened since the start.

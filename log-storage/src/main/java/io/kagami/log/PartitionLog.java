@@ -6,6 +6,7 @@ import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.clean.core.DirtyRange;
 import io.kagami.log.clean.core.RetentionPlan;
+import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerTable;
 import java.nio.ByteBuffer;
@@ -46,6 +47,13 @@ public interface PartitionLog {
      * @throws IllegalArgumentException when the batches do not continue this log; nothing is written then
      */
     Appended appendMirrored(ByteBuffer batches);
+
+    /** As {@link #appendMirrored(ByteBuffer)}. Empty, with nothing written, if a batch has a higher leader epoch. */
+    default Optional<Appended> appendMirroredUpTo(int leaderEpoch, ByteBuffer batches) {
+        return BatchHeader.maxLeaderEpoch(batches) > leaderEpoch
+                ? Optional.empty()
+                : Optional.of(appendMirrored(batches));
+    }
 
     /** What is known of the producers; to be looked at, not changed. */
     ProducerTable producers();

@@ -41,6 +41,8 @@ import org.slf4j.LoggerFactory;
  */
 final class SegmentedLog implements PartitionLog {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentedLog.class);
+    /** A longer run of tiny batches would leave the CPU cache between its write and its indexing. */
+    private static final int RUN_BATCHES_MAX = 2048;
 
     private final LogName name;
     private final UUID topicId;
@@ -176,11 +178,19 @@ final class SegmentedLog implements PartitionLog {
 
     @Override
     public Appended appendMirrored(ByteBuffer batches) {
+        return appendMirroredUpTo(Integer.MAX_VALUE, batches).orElseThrow();
+    }
+
+    @Override
+    public Optional<Appended> appendMirroredUpTo(int leaderEpoch, ByteBuffer batches) {
         requireOnline();
         long next = endOffset;
         int limit = batches.limit();
         for (int at = batches.position(); at < limit; at += BatchHeader.sizeInBytes(batches, at)) {
             requireWhole(batches, at);
+            if (BatchHeader.leaderEpoch(batches, at) > leaderEpoch) {
+                return Optional.empty();
+            }
             long base = BatchHeader.baseOffset(batches, at);
             if (base < next) {
                 throw new IllegalArgumentException("batch with base offset " + base + " does not continue " + name
@@ -188,7 +198,8 @@ final class SegmentedLog implements PartitionLog {
             }
             next = BatchHeader.lastOffset(batches, at) + 1;
         }
-        return write(batches, batches.hasRemaining() ? BatchHeader.baseOffset(batches, batches.position()) : endOffset);
+        return Optional.of(write(
+                batches, batches.hasRemaining() ? BatchHeader.baseOffset(batches, batches.position()) : endOffset));
     }
 
     @Override
@@ -215,12 +226,13 @@ final class SegmentedLog implements PartitionLog {
         }
     }
 
-    /** Writes checked batches in as few writes as segments allow: one, unless a segment ends in between. */
+    /** Writes checked batches in runs, which end with a segment or after {@link #RUN_BATCHES_MAX} batches. */
     private Appended write(ByteBuffer batches, long baseOffset) {
         int start = batches.position();
         int limit = batches.limit();
         int runStart = start;
         int entries = 0;
+        int count = 0;
         Segment active = chain.active();
         long since = active.bytesSinceEntry();
         long nowMs = clock.millis();
@@ -244,6 +256,11 @@ final class SegmentedLog implements PartitionLog {
                 }
                 since += size;
                 at += size;
+                if (++count % RUN_BATCHES_MAX == 0) {
+                    writeRun(batches, runStart, at);
+                    runStart = at;
+                    entries = 0;
+                }
             }
             writeRun(batches, runStart, limit);
         } catch (IOException | InternalError e) {
