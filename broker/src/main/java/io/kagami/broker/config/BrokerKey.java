@@ -351,7 +351,7 @@ enum BrokerKey {
             "0",
             ints(0, 1024),
             Update.READ_ONLY,
-            "Number of threads that write to partitions, or 0 for one per core."),
+            "Number of threads per log directory that write to partitions, or 0 for one per core."),
     MAX_CONNECTIONS(
             "max.connections",
             "10000",

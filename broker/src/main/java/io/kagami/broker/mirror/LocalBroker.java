@@ -50,6 +50,22 @@ final class LocalBroker implements LocalPartitions {
                 view.sizeInBytes());
     }
 
+    @Override
+    public long blockedMs(MirrorPartition partition) {
+        return partitions
+                .get(partition.topicId(), partition.partition())
+                .map(Partition::blockedMs)
+                .orElse(0L);
+    }
+
+    @Override
+    public Optional<CompletionStage<Void>> pendingWrites(MirrorPartition partition) {
+        return partitions
+                .get(partition.topicId(), partition.partition())
+                .filter(Partition::hasTasks)
+                .map(local -> CompletableFuture.runAsync(() -> {}, local.loop()));
+    }
+
     private interface Look<T> {
         T at(Partition local, LogView view);
     }

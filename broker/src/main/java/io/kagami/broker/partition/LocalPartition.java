@@ -5,7 +5,6 @@ import io.kagami.log.LogOptions;
 import io.kagami.log.LogView;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.StorageFault;
-import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerCheck;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerFault;
@@ -41,7 +40,7 @@ final class LocalPartition implements Partition {
     private final String topic;
     private final Uuid topicId;
     private final int number;
-    private final PartitionLoop loop;
+    private final PartitionQueue loop;
     private final FetchWaiters waiters = new FetchWaiters();
     private volatile PartitionLog log;
     /** Who may append when the log can be used. */
@@ -68,7 +67,7 @@ final class LocalPartition implements Partition {
             String topic,
             Uuid topicId,
             int number,
-            PartitionLoop loop,
+            PartitionQueue loop,
             PartitionLog log,
             Mode mode,
             String mirror,
@@ -169,7 +168,17 @@ final class LocalPartition implements Partition {
         return loop;
     }
 
-    PartitionLoop owner() {
+    @Override
+    public long blockedMs() {
+        return loop.loop().busyMs();
+    }
+
+    @Override
+    public boolean hasTasks() {
+        return !loop.isEmpty();
+    }
+
+    PartitionQueue owner() {
         return loop;
     }
 
@@ -281,10 +290,11 @@ final class LocalPartition implements Partition {
             if (log.view().endOffset() != expectedEndOffset) {
                 return new AppendOutcome(Result.STALE, position());
             }
-            if (BatchHeader.maxLeaderEpoch(batches) > leaderEpoch) {
+            Appended appended = log.appendMirroredUpTo(leaderEpoch, batches).orElse(null);
+            if (appended == null) {
                 return new AppendOutcome(Result.EPOCH_TOO_LOW, position());
             }
-            Appended appended = log.appendMirrored(batches);
+
             common = appended.endOffset();
             waiters.passed(appended.endOffset());
             if (log.flushDue()) {

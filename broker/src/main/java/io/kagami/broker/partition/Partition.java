@@ -74,6 +74,16 @@ public interface Partition {
     /** The loop itself: tasks run in order with everything else of this partition. */
     Executor loop();
 
+    /** How long the current task of its loop has been running, or 0. */
+    default long blockedMs() {
+        return 0;
+    }
+
+    /** Whether any of its tasks is queued or running. */
+    default boolean hasTasks() {
+        return false;
+    }
+
     /**
      * Appends validated v2 batches of a client or coordinator. Fails with a Kafka ApiException (InvalidRequestException that names
      * the mirror when MIRRORED, KafkaStorageException when OFFLINE). The buffer belongs to the loop until the stage completes.

@@ -1,8 +1,8 @@
 package io.kagami.broker.partition;
 
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -10,23 +10,27 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 
 /**
- * A thread that owns many partitions: their logs, modes and epochs, and the coordinator shards on them. Tasks run one at a time in the
- * order they were handed over.
+ * A thread that runs the {@link PartitionQueue}s of some partitions of one log directory.
  *
- * <p>Two bounds on one queue: clients' work ({@link #offer}) is refused beyond {@link #CLIENT_TASKS_MAX}, so that the broker's own work
- * ({@link #execute}: mode changes, coordinators, mirrors) always finds room; that is refused beyond {@link #TASKS_MAX}, which only a bug
- * can reach. A task that throws is a bug as well: the state it left may be half-changed, so the fatal handler is told.
+ * <p>Clients' tasks are rejected beyond {@link #CLIENT_TASKS_MAX}, so that the broker's own tasks always find room. Only a bug can reach
+ * {@link #TASKS_MAX}. A task that throws may have left half-changed state, so the fatal handler is called.
  */
-final class PartitionLoop implements Executor, AutoCloseable {
+final class PartitionLoop implements AutoCloseable {
     static final int CLIENT_TASKS_MAX = 10_000;
     static final int TASKS_MAX = 1_000_000;
 
+    private static final long NOT_BUSY = Long.MIN_VALUE;
+
+    /** At most one turn per partition. */
     private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>(TASKS_MAX);
+
+    private final AtomicInteger admitted = new AtomicInteger();
     private final AtomicInteger clientTasks = new AtomicInteger();
     private final CountDownLatch ended = new CountDownLatch(1);
     private final Thread thread;
     private final BiConsumer<String, Throwable> fatal;
     private volatile boolean closing;
+    private volatile long busySinceNanos = NOT_BUSY;
 
     PartitionLoop(String name, BiConsumer<String, Throwable> fatal) {
         this.fatal = fatal;
@@ -35,37 +39,42 @@ final class PartitionLoop implements Executor, AutoCloseable {
         thread.start();
     }
 
-    boolean inLoop() {
-        return Thread.currentThread() == thread;
+    /** Counts the task as queued until the returned wrapper runs. */
+    Runnable admit(Runnable task) {
+        if (closing || admitted.get() >= TASKS_MAX) {
+            throw new RejectedExecutionException(
+                    thread.getName() + (closing ? " is closed" : " has too many queued tasks"));
+        }
+        return counted(admitted, task);
     }
 
-    @Override
-    public void execute(Runnable task) {
-        if (closing || !tasks.offer(task)) {
-            throw new RejectedExecutionException(thread.getName() + (closing ? " is closed" : " has too much to do"));
-        }
+    /** Like {@link #admit}, for a client's task. Empty if it is rejected. */
+    Optional<Runnable> admitClient(Runnable task) {
+        return closing || clientTasks.get() >= CLIENT_TASKS_MAX
+                ? Optional.empty()
+                : Optional.of(counted(clientTasks, task));
     }
 
-    /** Queues a client's work; false when there is too much of it already. */
-    boolean offer(Runnable task) {
-        if (clientTasks.incrementAndGet() > CLIENT_TASKS_MAX) {
-            clientTasks.decrementAndGet();
-            return false;
-        }
-        try {
-            execute(() -> {
-                clientTasks.decrementAndGet();
-                task.run();
-            });
-            return true;
-        } catch (RejectedExecutionException e) {
-            clientTasks.decrementAndGet();
-            return false;
-        }
+    private static Runnable counted(AtomicInteger count, Runnable task) {
+        count.incrementAndGet();
+        return () -> {
+            count.decrementAndGet();
+            task.run();
+        };
+    }
+
+    void schedule(Runnable turn) {
+        tasks.add(turn);
     }
 
     int queued() {
-        return tasks.size();
+        return admitted.get() + clientTasks.get();
+    }
+
+    /** How long the current task has been running, or 0. */
+    long busyMs() {
+        long since = busySinceNanos;
+        return since == NOT_BUSY ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since);
     }
 
     private void run() {
@@ -85,10 +94,13 @@ final class PartitionLoop implements Executor, AutoCloseable {
     }
 
     private void runOne(Runnable task) {
+        busySinceNanos = System.nanoTime();
         try {
             task.run();
         } catch (RuntimeException | Error e) {
             fatal.accept(thread.getName() + " met a broken invariant", e);
+        } finally {
+            busySinceNanos = NOT_BUSY;
         }
     }
 

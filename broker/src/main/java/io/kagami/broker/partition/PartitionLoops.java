@@ -1,39 +1,55 @@
 package io.kagami.broker.partition;
 
-import java.util.ArrayList;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 
-/** The threads {@code partition-loop-N}; each partition belongs to one of them for good. */
+/** The threads {@code partition-loop-N}. Each log directory has its own, so that a hung disk blocks no other. Thread-safe. */
 public final class PartitionLoops implements AutoCloseable {
-    private final List<PartitionLoop> loops = new ArrayList<>();
-    private int next;
+    private final int loopsPerDirectory;
+    private final BiConsumer<String, Throwable> fatal;
+    private final List<PartitionLoop> all = new CopyOnWriteArrayList<>();
+    /** The least recently assigned loop comes first. Partitions without a log have the empty key. */
+    private final Map<Optional<Path>, Deque<PartitionLoop>> byDirectory = new HashMap<>();
 
-    /** @param fatal told once a task has thrown what it must not; expected to stop the process */
-    public PartitionLoops(int count, BiConsumer<String, Throwable> fatal) {
-        for (int i = 0; i < count; i++) {
-            loops.add(new PartitionLoop("partition-loop-" + i, fatal));
+    /** @param fatal called when a task has thrown; expected to stop the process */
+    public PartitionLoops(int loopsPerDirectory, BiConsumer<String, Throwable> fatal) {
+        this.loopsPerDirectory = loopsPerDirectory;
+        this.fatal = fatal;
+    }
+
+    /** Assigns the directory's loops in turn, so that the partitions of a topic spread. */
+    synchronized PartitionLoop assign(Optional<Path> directory) {
+        Deque<PartitionLoop> loops = byDirectory.computeIfAbsent(directory, any -> new ArrayDeque<>());
+        if (loops.size() < loopsPerDirectory) {
+            loops.add(new PartitionLoop("partition-loop-" + all.size(), fatal));
+            all.add(loops.getLast());
+        } else {
+            loops.add(loops.removeFirst());
+        }
+        return loops.getLast();
+    }
+
+    /** Moves the queue to a loop of the directory, unless it is on one. */
+    synchronized void place(PartitionQueue queue, Optional<Path> directory) {
+        if (!byDirectory.containsKey(directory) || !byDirectory.get(directory).contains(queue.loop())) {
+            queue.moveTo(assign(directory));
         }
     }
 
-    /** The loop of a new partition, in turn, so that the partitions of one topic spread. */
-    synchronized PartitionLoop assign() {
-        PartitionLoop loop = loops.get(next);
-        next = (next + 1) % loops.size();
-        return loop;
-    }
-
-    /** Tasks that wait, over all loops. */
+    /** The queued tasks of all loops. */
     public int queued() {
-        int sum = 0;
-        for (PartitionLoop loop : loops) {
-            sum += loop.queued();
-        }
-        return sum;
+        return all.stream().mapToInt(PartitionLoop::queued).sum();
     }
 
     @Override
     public void close() {
-        loops.forEach(PartitionLoop::close);
+        all.forEach(PartitionLoop::close);
     }
 }

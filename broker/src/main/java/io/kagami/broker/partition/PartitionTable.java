@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -223,10 +224,12 @@ public final class PartitionTable implements Partitions {
             Mode mode = modeOf(topic, after);
             LocalPartition existing = tables.byName.get(new LogName(topic.name(), number));
             if (existing == null) {
-                PartitionLoop loop = loops.assign();
+                PartitionQueue loop =
+                        new PartitionQueue(loops.assign(directory.rootOf(new LogName(topic.name(), number))));
                 work.add(run(loop, () -> {
                     LocalPartition created =
                             open(topic, number, loop, mode == null ? stopping(topic, number) : mode, rules, starting);
+                    place(created);
                     made.put(new LogName(topic.name(), number), created);
                 }));
                 continue;
@@ -235,7 +238,10 @@ public final class PartitionTable implements Partitions {
             Mode change = mode == modeBefore ? null : mode;
             int epoch = topic.leaderEpochs().get(number);
             // a change of many topics says nothing new to most partitions
-            if (change != null || epoch != existing.leaderEpoch() || reconfigured || !topic.equals(old)) {
+            if (change != null
+                    || epoch != existing.leaderEpoch()
+                    || reconfigured
+                    || !Objects.equals(topic.mirror(), old.mirror())) {
                 work.add(onLoop(existing, () -> {
                     existing.follow(change, topic.mirror(), epoch, rules);
                     if (reconfigured) {
@@ -252,7 +258,7 @@ public final class PartitionTable implements Partitions {
      * @param starting whether the log may have been made by an earlier broker
      */
     private LocalPartition open(
-            TopicImage topic, int number, PartitionLoop loop, Mode mode, TopicRules rules, boolean starting) {
+            TopicImage topic, int number, PartitionQueue loop, Mode mode, TopicRules rules, boolean starting) {
         LogName name = new LogName(topic.name(), number);
         PartitionLog log = null;
         try {
@@ -284,7 +290,7 @@ public final class PartitionTable implements Partitions {
     }
 
     private static LocalPartition partition(
-            TopicImage topic, int number, PartitionLoop loop, PartitionLog log, Mode mode, TopicRules rules) {
+            TopicImage topic, int number, PartitionQueue loop, PartitionLog log, Mode mode, TopicRules rules) {
         return new LocalPartition(
                 topic.name(),
                 topic.id(),
@@ -398,7 +404,7 @@ public final class PartitionTable implements Partitions {
         return run(partition.owner(), task);
     }
 
-    private static CompletableFuture<Void> run(PartitionLoop loop, Runnable task) {
+    private static CompletableFuture<Void> run(PartitionQueue loop, Runnable task) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         try {
             loop.execute(() -> {
@@ -488,6 +494,12 @@ public final class PartitionTable implements Partitions {
             return;
         }
         partition.fallIn(found, options);
+        place(partition);
+    }
+
+    /** Keeps the partition on a loop of the directory that has its log. */
+    private void place(LocalPartition partition) {
+        loops.place(partition.owner(), directory.rootOf(new LogName(partition.topic(), partition.partition())));
     }
 
     /** Asks every loop to roll what is due; from the housekeeping thread. */
@@ -528,7 +540,10 @@ public final class PartitionTable implements Partitions {
     /** A partition whose log is to go to another data directory; empty when there is none. Any thread. */
     public Optional<Movable> movable(LogName name) {
         return Optional.ofNullable(tables.byName.get(name))
-                .map(each -> new Movable(each.mode() != Mode.OFFLINE, each.owner(), each::moved));
+                .map(each -> new Movable(each.mode() != Mode.OFFLINE, each.owner(), log -> {
+                    each.moved(log);
+                    place(each);
+                }));
     }
 
     private static void requireOnline(PartitionLog log) {

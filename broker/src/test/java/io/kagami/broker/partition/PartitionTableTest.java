@@ -385,7 +385,7 @@ class PartitionTableTest {
     @Test
     void clientsWorkIsRefusedWhenTheLoopHasTooMuchOfIt() throws Exception {
         apply(image.with(topic(ID, null, null, 0)));
-        PartitionLoop loop = (PartitionLoop) partition(0).loop();
+        PartitionQueue loop = (PartitionQueue) partition(0).loop();
         CountDownLatch gate = new CountDownLatch(1);
         loop.execute(() -> awaitGate(gate));
         int accepted = 0;

@@ -8,6 +8,7 @@ package io.kagami.mirror.core;
  */
 public final class LinkWindow {
     public static final int REQUESTS_MAX = 32;
+    public static final int LONG_LINK_MS = 5;
 
     private static final int REQUESTS_INITIAL = 6;
     private static final int BYTES_MIN = 64 << 10;
@@ -16,8 +17,9 @@ public final class LinkWindow {
     private static final int SHORT_LINK_BYTES_MAX = 4 << 20;
     /** A response ends in a partial batch, which is wasted. This many batches keep that below 2 %. */
     private static final int BATCHES_PER_REQUEST = 40;
+    /** Each request costs the source CPU time, so a fast link gets at most one in this time. */
+    private static final int REQUEST_MS = 20;
 
-    private static final int LONG_LINK_MS = 5;
     private static final int SAMPLES_MIN = 4;
     private static final double PROBE_GAIN_MIN = 1.15;
     private static final long PROBE_INTERVAL_MS = 10_000;
@@ -26,9 +28,9 @@ public final class LinkWindow {
     /** A request in flight. A round measures the first requests sent, because the first to finish would be the smallest. */
     public record Ticket(long round, boolean measured, long sentAtMs, double shareClock) {}
 
-    private long roundTripMs = Long.MAX_VALUE;
+    private long roundTripMs;
     private double bytesPerMs;
-    private int requests = REQUESTS_INITIAL;
+    private int requests;
     private int inFlight;
     /** Advances by the elapsed time divided by the requests in flight. Bytes per share thus give the total rate, however responses cluster. */
     private double shareClock;
@@ -48,18 +50,16 @@ public final class LinkWindow {
     private long nextProbeMs = Long.MIN_VALUE;
     private long growFromMs = Long.MIN_VALUE;
 
+    /** Starts from the size and duration of the response that revealed the backlog. */
+    public LinkWindow(long roundTripMs, int bytes, long tookMs) {
+        this.roundTripMs = roundTripMs;
+        this.bytesPerMs = (double) bytes / Math.max(1, tookMs);
+        this.requests = isLong() ? REQUESTS_INITIAL : 2;
+    }
+
     /** Any request's duration is an upper bound of the round trip. */
     public void onRoundTrip(long ms) {
         roundTripMs = Math.min(roundTripMs, ms);
-    }
-
-    /** Starts a catch-up with the size and duration of the response that revealed the backlog. */
-    public void start(int bytes, long tookMs) {
-        bytesPerMs = (double) bytes / Math.max(1, tookMs);
-        requests = isLong() ? REQUESTS_INITIAL : 2;
-        proven = 0;
-        beforeProbe = 0;
-        restartMeasurement();
     }
 
     /** Whether additional connections can help. */
@@ -81,7 +81,9 @@ public final class LinkWindow {
 
     /** @param durationMsMax how long a full window may take at the measured rate; at least four round trips are allowed */
     public int requestBytes(double batchBytes, long durationMsMax) {
-        double wanted = Math.max(Math.max(BYTES_USUAL, BATCHES_PER_REQUEST * batchBytes), bytesPerMs * roundTripMs / 4);
+        double wanted = Math.max(
+                Math.max(BYTES_USUAL, BATCHES_PER_REQUEST * batchBytes),
+                bytesPerMs * Math.max(REQUEST_MS, roundTripMs / 4.0));
         return (int) Math.max(
                 BYTES_MIN,
                 Math.min(
@@ -124,6 +126,11 @@ public final class LinkWindow {
             beforeProbe = 0;
             restartMeasurement();
         }
+    }
+
+    /** Responses wait for the disk or for a gap, so more requests would not raise the rate. */
+    public void onMemoryFull(long nowMs) {
+        nextProbeMs = Math.max(nextProbeMs, nowMs + BACKOFF_MS);
     }
 
     /** Ignores the requests sent so far, because the window or the number of connections has changed. */

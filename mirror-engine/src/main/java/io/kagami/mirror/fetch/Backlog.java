@@ -10,13 +10,12 @@ import io.kagami.mirror.core.RangePlan.Range;
 import io.kagami.protocol.records.RecordSlices;
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import java.util.function.BiConsumer;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 
 /** One partition in a catch-up: its position, and its ranges in flight or waiting to be appended. Used on the mirror's loop only. */
 final class Backlog {
     /** A received range, which holds a reference to its buffer. */
-    record Received(BatchSpan span, ByteBuffer batches, ResponseBuffer buffer) {}
+    record Received(BatchSpan span, ByteBuffer batches, Walk walk, ResponseBuffer buffer) {}
 
     /** A requested range, with the source's offsets as they were known at that time. */
     record Requested(Backlog backlog, Range range, Slot slot, long sourceStart, long sourceEnd) {}
@@ -107,7 +106,7 @@ final class Backlog {
             return false;
         }
         ByteBuffer batches = RecordSlices.of(data);
-        Walk walk = BatchWalker.walk(batches, false);
+        Walk walk = FetchResponseHandler.verify(batches);
         if (walk.batches() == 0) {
             onMissed(requested.range());
             return !led && walk.fault() == null;
@@ -118,16 +117,16 @@ final class Backlog {
         part.onRangeOffsets(position.leaderEpoch(), data.logStartOffset(), data.highWatermark(), requestedAtMs);
         BatchSpan span = BatchSpan.of(requested.range().offset(), batches, walk);
         buffer.retain();
-        plan.received(requested.range(), span, new Received(span, batches, buffer));
+        plan.received(requested.range(), span, new Received(span, batches, walk, buffer));
         return true;
     }
 
     /**
      * Passes on the ranges that continue the log. Returns false if one was refused twice; once is normal, because a hole must be seen twice.
      *
-     * @param append validates and appends batches at {@link #position}, and moves it
+     * @param owner validates and appends batches at {@link #position}, and moves it
      */
-    boolean drain(BiConsumer<ByteBuffer, ResponseBuffer> append) {
+    boolean drain(CatchUp.Owner owner) {
         for (Optional<Received> next = plan.poll(position.offset());
                 next.isPresent();
                 next = plan.poll(position.offset())) {
@@ -138,7 +137,9 @@ final class Backlog {
                 if (overlap < 0) {
                     continue;
                 }
-                append.accept(range.batches().position(range.batches().position() + overlap), range.buffer());
+                ByteBuffer batches = range.batches().position(range.batches().position() + overlap);
+                Walk walk = overlap == 0 ? range.walk() : BatchWalker.walk(batches, false);
+                owner.append(part, position, batches, walk, range.buffer());
             } finally {
                 range.buffer().release();
             }

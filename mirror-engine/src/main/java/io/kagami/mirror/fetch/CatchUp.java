@@ -1,5 +1,6 @@
 package io.kagami.mirror.fetch;
 
+import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.core.FetchPlan;
@@ -17,6 +18,7 @@ import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Reply;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +35,7 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 final class CatchUp {
     private static final int PARTITIONS_PER_REQUEST = 500;
     private static final long MEMORY_RETRY_MS = 20;
-    private static final long PAUSE_MAX_MS = 60_000;
+
     /** How long a full window may take. On the session's connection, caught-up partitions wait for it. */
     private static final long SHARED_WINDOW_MS = 1000;
 
@@ -46,7 +48,7 @@ final class CatchUp {
         void onRangeResponse();
 
         /** Validates and appends batches that continue the log. */
-        void append(PartitionFetch part, Slot position, ByteBuffer batches, ResponseBuffer buffer);
+        void append(PartitionFetch part, Slot position, ByteBuffer batches, Walk walk, ResponseBuffer buffer);
 
         /** The partition continues in the session. */
         void takeBack(PartitionFetch part, Slot position);
@@ -63,13 +65,13 @@ final class CatchUp {
     private final LinkWindow window;
     private final RangeConnections connections;
     private final Owner owner;
+    private final HeldResponses unappended;
     /** The least recently requested comes first. */
     private final Map<PartitionFetch, Backlog> backlogs = new LinkedHashMap<>();
 
     private int version;
     private LogDensity lastDensity = LogDensity.UNKNOWN;
-    /** Bytes that are requested, or received and not yet appended. */
-    private long heldBytes;
+    private long requestedBytes;
 
     private long pausedUntilMs;
     private MirrorExecutor.Cancel timer = () -> {};
@@ -92,6 +94,7 @@ final class CatchUp {
         this.window = window;
         this.owner = owner;
         this.connections = new RangeConnections(mirror, source, session, window, this::pump);
+        this.unappended = new HeldResponses(mirror.executor(), throttle, budget, this::pump);
         budget.joinCatchUp();
     }
 
@@ -114,6 +117,10 @@ final class CatchUp {
 
     void remove(PartitionFetch part) {
         Optional.ofNullable(backlogs.remove(part)).ifPresent(Backlog::end);
+    }
+
+    void writeOffResponses() {
+        unappended.writeOff();
     }
 
     boolean isEmpty() {
@@ -139,7 +146,7 @@ final class CatchUp {
         connections.resize(window.isLong() && mirror.options().extraConnections() ? window.requests() : 0);
         long delayMs = delayMs();
         if (delayMs > 0) {
-            timer = mirror.executor().after(Math.min(delayMs, PAUSE_MAX_MS), this::pump);
+            timer = mirror.executor().after(Math.min(delayMs, FetchThrottle.PAUSE_MAX_MS), this::pump);
             return;
         }
         boolean sent = !owner.isSessionThrottled();
@@ -175,7 +182,11 @@ final class CatchUp {
     private boolean sendNext() {
         int size = requestBytes();
         // Ranges that wait behind a gap may use up the share. The request that fills the gap must still go out.
-        boolean full = heldBytes + size > Math.min(budget.catchUpShare(), 3L * window.requests() * size);
+        boolean full = requestedBytes + unappended.bytes() + size
+                > Math.min(budget.catchUpShare(), 3L * window.requests() * size);
+        if (full) {
+            window.onMemoryFull(mirror.executor().elapsedMs());
+        }
         Map<Backlog, Range> chosen = nextRanges(size, full);
         if (chosen.isEmpty()) {
             return false;
@@ -195,7 +206,7 @@ final class CatchUp {
     }
 
     private void send(List<Requested> ranges, int size) {
-        heldBytes += size;
+        requestedBytes += size;
         Map<SourceKey, Slot> slots = new LinkedHashMap<>();
         ranges.forEach(range -> slots.put(range.backlog().part().sourceKey(), range.slot()));
         FetchRequestData request = FetchRequests.of(
@@ -254,20 +265,15 @@ final class CatchUp {
     private void onResponse(Exchange exchange, Reply reply) {
         int bytes = reply.sizeInBytes();
         long nowMs = mirror.executor().elapsedMs();
-        throttle.spend(bytes);
-        budget.settle(exchange.granted(), bytes);
-        heldBytes += bytes - exchange.granted();
+        requestedBytes -= exchange.granted();
         connections.release(exchange.connection());
-        ResponseBuffer buffer = new ResponseBuffer(
-                reply, () -> budget.give(bytes), () -> mirror.executor().post(() -> {
-                    heldBytes -= bytes;
-                    pump();
-                }));
+        ResponseBuffer buffer = unappended.hold(reply, exchange.granted());
         try {
             FetchResponseData body = (FetchResponseData) reply.body();
             slowedBy = null;
             if (body.throttleTimeMs() > 0) {
-                pausedUntilMs = Math.max(pausedUntilMs, nowMs + Math.min(body.throttleTimeMs(), PAUSE_MAX_MS));
+                pausedUntilMs =
+                        Math.max(pausedUntilMs, nowMs + Math.min(body.throttleTimeMs(), FetchThrottle.PAUSE_MAX_MS));
                 window.onSetback(exchange.ticket(), nowMs);
             } else {
                 window.onResponse(exchange.ticket(), bytes, throttle.bytesPerSecond(), nowMs);
@@ -284,6 +290,7 @@ final class CatchUp {
 
     private void accept(Exchange exchange, FetchResponseData body, ResponseBuffer buffer) {
         boolean overQuota = body.throttleTimeMs() > 0 && body.responses().isEmpty();
+        Map<SourceKey, PartitionData> partitions = index(body);
         for (int i = 0; i < exchange.ranges().size(); i++) {
             Requested range = exchange.ranges().get(i);
             Backlog backlog = range.backlog();
@@ -297,11 +304,11 @@ final class CatchUp {
             boolean usable = (overQuota
                             || backlog.onResponse(
                                     range,
-                                    partitionData(body, part.sourceKey()),
+                                    partitionData(partitions, part.sourceKey()),
                                     buffer,
                                     i == 0,
                                     exchange.requestedAtMs()))
-                    && backlog.drain((batches, held) -> owner.append(part, backlog.position(), batches, held));
+                    && backlog.drain(owner);
             rememberDensity(part);
             if (!usable) {
                 reject(backlog);
@@ -311,21 +318,26 @@ final class CatchUp {
         }
     }
 
-    private static PartitionData partitionData(FetchResponseData body, SourceKey key) {
-        return body.responses().stream()
-                .filter(topic -> topic.topicId().equals(Uuid.ZERO_UUID)
-                        ? key.topic().equals(topic.topic())
-                        : key.topicId().equals(topic.topicId()))
-                .flatMap(topic -> topic.partitions().stream())
-                .filter(data -> data.partitionIndex() == key.partition())
-                .findFirst()
-                .orElse(null);
+    /** A response has either topic names or topic ids, and so do these keys. */
+    private static Map<SourceKey, PartitionData> index(FetchResponseData body) {
+        Map<SourceKey, PartitionData> partitions = new HashMap<>();
+        for (FetchResponseData.FetchableTopicResponse topic : body.responses()) {
+            String name = topic.topicId().equals(Uuid.ZERO_UUID) ? topic.topic() : "";
+            topic.partitions()
+                    .forEach(data -> partitions.put(new SourceKey(name, topic.topicId(), data.partitionIndex()), data));
+        }
+        return partitions;
+    }
+
+    private static PartitionData partitionData(Map<SourceKey, PartitionData> index, SourceKey key) {
+        PartitionData byId = index.get(new SourceKey("", key.topicId(), key.partition()));
+        return byId != null ? byId : index.get(new SourceKey(key.topic(), Uuid.ZERO_UUID, key.partition()));
     }
 
     /** The session repeats the fetch, and reports the cause if it persists. */
     private void onFailure(Exchange exchange) {
         budget.give(exchange.granted());
-        heldBytes -= exchange.granted();
+        requestedBytes -= exchange.granted();
         window.onSetback(exchange.ticket(), mirror.executor().elapsedMs());
         if (!closed) {
             mirror.meters().fetchError("CONNECTION_LOST");

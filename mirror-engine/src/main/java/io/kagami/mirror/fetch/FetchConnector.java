@@ -2,10 +2,12 @@ package io.kagami.mirror.fetch;
 
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.LinkWindow;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.source.FetchRequests;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.client.Reply;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.function.Consumer;
@@ -18,6 +20,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 final class FetchConnector {
     private static final long RECONNECT_INITIAL_MS = 100;
     private static final long RECONNECT_MAX_MS = 5000;
+    private static final long CALIBRATION_MS = 300;
 
     private final MirrorExecutor executor;
     private final SourceCluster source;
@@ -70,10 +73,14 @@ final class FetchConnector {
                 });
     }
 
+    static MetadataRequestData emptyMetadataRequest() {
+        return new MetadataRequestData().setTopics(new ArrayList<>()).setAllowAutoTopicCreation(false);
+    }
+
     private void checkClusterId(Connection made, Consumer<Connection> ok, Consumer<Throwable> failed) {
         long sentAtMs = executor.elapsedMs();
         executor.onComplete(
-                made.send(new MetadataRequestData().setTopics(new ArrayList<>()).setAllowAutoTopicCreation(false)),
+                made.send(emptyMetadataRequest()),
                 reply -> {
                     busy = false;
                     onRoundTrip.accept(executor.elapsedMs() - sentAtMs);
@@ -93,6 +100,34 @@ final class FetchConnector {
                     made.close();
                     failed.accept(failure);
                 });
+    }
+
+    /**
+     * Measures the round trip again while the connection is idle. A first request includes class loading on both sides, and later ones
+     * wait behind data, so either can make a short link look long.
+     */
+    void calibrate(Connection connection, long roundTripMs, Runnable done) {
+        busy = true;
+        ping(connection, roundTripMs, executor.elapsedMs() + CALIBRATION_MS, () -> {
+            busy = false;
+            done.run();
+        });
+    }
+
+    private void ping(Connection connection, long lastMs, long deadlineMs, Runnable done) {
+        long sentAtMs = executor.elapsedMs();
+        if (closed || lastMs < LinkWindow.LONG_LINK_MS || sentAtMs + lastMs > deadlineMs) {
+            done.run();
+            return;
+        }
+        executor.onComplete(
+                connection.send(emptyMetadataRequest()).thenAccept(Reply::close),
+                responded -> {
+                    long tookMs = executor.elapsedMs() - sentAtMs;
+                    onRoundTrip.accept(tookMs);
+                    ping(connection, tookMs, deadlineMs, done);
+                },
+                failure -> connection.close()); // the fetcher then reports the loss and backs off
     }
 
     /** The broker has responded to a fetch. */

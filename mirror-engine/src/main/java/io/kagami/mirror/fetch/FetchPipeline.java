@@ -14,6 +14,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.apache.kafka.common.Uuid;
 
@@ -25,6 +26,7 @@ public final class FetchPipeline {
     private final FetchThrottle throttle;
     private final FetcherPool pool;
     private final PriorityGate priority;
+    private final BlockedLogs blocked;
     private final CompactionWatch compaction;
     private final LogStartFollower starts;
     private final RecreatedTopics recreated;
@@ -42,12 +44,17 @@ public final class FetchPipeline {
         this.source = source;
         this.budget = budget;
         this.throttle = new FetchThrottle(mirror, budget);
-        this.pool = new FetcherPool(mirror, source, this::newFetcher, this::waitsForPriority);
+        this.pool = new FetcherPool(mirror, source, this::newFetcher, this::isHeld);
+        this.blocked = new BlockedLogs(mirror, pool);
         this.priority = new PriorityGate(mirror, () -> partitions, pool);
         this.compaction = new CompactionWatch(mirror, pool);
         this.starts = new LogStartFollower(mirror, retention);
         this.recreated = new RecreatedTopics(mirror);
-        this.responses = new FetchResponseHandler(mirror, source, pool, compaction, starts, recreated, probe);
+        this.responses = new FetchResponseHandler(mirror, source, pool, compaction, starts, recreated, probe, blocked);
+    }
+
+    private boolean isHeld(PartitionFetch part) {
+        return priority.holds(part) || blocked.holds(part);
     }
 
     private SourceFetcher newFetcher(int node) {
@@ -64,7 +71,20 @@ public final class FetchPipeline {
         PartitionFetch part = new PartitionFetch(mirror, source, id, sourceTopicId, owner);
         partitions.add(part);
         compaction.begin(part);
+        mirror.local().pendingWrites(id).ifPresent(writes -> inherit(part, writes));
         return part;
+    }
+
+    /** A restarted mirror can find its predecessor's writes waiting for the disk. The log's offsets are unknown until they end. */
+    private void inherit(PartitionFetch part, CompletionStage<Void> writes) {
+        part.beginWrite();
+        writes.thenRun(() -> mirror.executor().post(() -> {
+            part.endWrite();
+            if (!part.isWriting()) {
+                part.owner().writesFinished();
+                attach(part);
+            }
+        }));
     }
 
     public void remove(PartitionFetch part) {
@@ -170,6 +190,7 @@ public final class FetchPipeline {
     /** Appends in flight still complete. */
     public void close() {
         priority.close();
+        blocked.close();
         compaction.store(partitions);
         pool.close();
     }

@@ -46,6 +46,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
     private final BadBatches bad;
     private final CompactionWatch compaction;
     private final TailCheck tails;
+    private final BlockedLogs blocked;
 
     FetchResponseHandler(
             MirrorContext mirror,
@@ -54,7 +55,9 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             CompactionWatch compaction,
             LogStartFollower starts,
             RecreatedTopics recreation,
-            BatchProbe probe) {
+            BatchProbe probe,
+            BlockedLogs blocked) {
+        this.blocked = blocked;
         this.mirror = mirror;
         this.source = source;
         this.fetchers = fetchers;
@@ -91,7 +94,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         }
         ByteBuffer batches = RecordSlices.of(data);
         if (batches.hasRemaining()) {
-            onBatches(from, part, requested, batches, buffer);
+            onBatches(from, part, requested, batches, verify(batches), buffer);
         } else {
             starts.follow(part);
         }
@@ -108,9 +111,19 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         return why != null;
     }
 
+    /** Checks the headers and checksums of fetched batches. */
+    static Walk verify(ByteBuffer batches) {
+        return BatchWalker.walk(batches, true);
+    }
+
     @Override
     public void onBatches(
-            SourceFetcher from, PartitionFetch part, Slot requested, ByteBuffer batches, ResponseBuffer buffer) {
+            SourceFetcher from,
+            PartitionFetch part,
+            Slot requested,
+            ByteBuffer batches,
+            Walk walk,
+            ResponseBuffer buffer) {
         Optional<Position> local = mirror.local().position(part.id());
         if (offline(part)) {
             part.owner().failed(Failure.storage("the destination log is offline; see the server log"));
@@ -126,7 +139,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         }
         boolean empty = at.startOffset() == at.endOffset() && !part.isWriting();
         Leader leader = source.leader(part.id().topic(), part.id().partition());
-        Walk walk = BatchWalker.walk(batches, true);
+
         if (!empty && part.sourceStart() >= requested.offset() && !starts.keeps(part)) {
             // The source has deleted all local records, and its first batch may overlap them.
             // The local log start offset must move first.
@@ -222,6 +235,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
                     .thenCompose(passed -> mirror.local().appendMirrored(part.id(), end, good));
         }
         part.beginWrite();
+        blocked.onAppend(part);
         buffer.retain();
         long generation = part.generation();
         append.whenComplete((outcome, failure) -> {

@@ -9,6 +9,8 @@ final class FetchThrottle {
     static final String SOURCE_QUOTA = "throttled by a source quota";
     /** How long fetches pause to leave the source's quota to a batch comparison. */
     static final int YIELD_MS = 100;
+    /** Limits any pause, so that a wrong throttle time cannot stall a mirror. */
+    static final int PAUSE_MAX_MS = 60_000;
 
     private final MirrorContext mirror;
     private final FlightBudget budget;

@@ -87,6 +87,10 @@ final class FetcherPool {
         part.fetcher().add(part, slot(part, local.get(), leader.epoch()));
     }
 
+    List<SourceFetcher> all() {
+        return List.copyOf(fetchers.values());
+    }
+
     private Key home(PartitionFetch part, Leader leader) {
         int connections = mirror.options().fetchersPerBroker();
         return new Key(

@@ -25,6 +25,8 @@ public final class PartitionFetch {
     /** How much longer than two fetch waits a measurement counts as current. */
     private static final long CURRENT_MS = 5_000;
 
+    private static final long BLOCKED_MS = 1_000;
+
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final MirrorPartition id;
@@ -131,6 +133,11 @@ public final class PartitionFetch {
 
     public boolean isWriting() {
         return writesInFlight > 0;
+    }
+
+    /** Whether the destination log's disk does not respond. */
+    public boolean isLogBlocked() {
+        return mirror.local().blockedMs(id) >= BLOCKED_MS;
     }
 
     /** The source's log start offset, or -1. */

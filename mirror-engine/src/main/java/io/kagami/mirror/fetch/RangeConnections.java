@@ -6,12 +6,10 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Reply;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import org.apache.kafka.common.message.MetadataRequestData;
 
 /**
  * The additional connections of a catch-up, each with at most one request in flight. Used on the mirror's loop only.
@@ -95,10 +93,7 @@ final class RangeConnections {
         long sentAtMs = mirror.executor().elapsedMs();
         List<Connection> candidates = List.copyOf(unconfirmed);
         mirror.onLoop(
-                session.send(new MetadataRequestData()
-                                .setTopics(new ArrayList<>())
-                                .setAllowAutoTopicCreation(false))
-                        .thenAccept(Reply::close),
+                session.send(FetchConnector.emptyMetadataRequest()).thenAccept(Reply::close),
                 responded -> {
                     window.onRoundTrip(mirror.executor().elapsedMs() - sentAtMs);
                     onConfirmed(candidates);

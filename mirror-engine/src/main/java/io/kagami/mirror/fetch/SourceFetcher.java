@@ -1,5 +1,6 @@
 package io.kagami.mirror.fetch;
 
+import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.Texts;
@@ -33,14 +34,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches many partitions from one source broker as a consumer, over one connection and fetch session. At most one request is in flight while one
- * response is being appended. A lost connection fails no partition and is retried indefinitely. Used on the mirror's loop only.
+ * Fetches many partitions from one source broker as a consumer, in one fetch session. The session has at most one request in flight
+ * while one response is being appended. Partitions with a backlog move to a {@link CatchUp}. A lost connection fails no partition and
+ * is retried indefinitely. Used on the mirror's loop only.
  */
 final class SourceFetcher implements CatchUp.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(SourceFetcher.class);
     private static final short FETCH = 1;
     private static final int UNAPPENDED_RESPONSES_MAX = 1;
-    private static final int THROTTLE_MAX_MS = 60_000;
+
     /** Replaces the long poll while a catch-up uses the same connection. */
     private static final int POLL_MS = 25;
     /** An empty catch-up keeps its connections for this long. */
@@ -55,6 +57,7 @@ final class SourceFetcher implements CatchUp.Owner {
     private final FetchConnector connector;
     private final FetchThrottle throttle;
     private final FlightBudget budget;
+    private final HeldResponses unappended;
     private final FetchSession<SourceKey> session = new FetchSession<>();
     private final Map<SourceKey, PartitionFetch> parts = new HashMap<>();
     private final Map<Uuid, String> names = new HashMap<>();
@@ -67,7 +70,8 @@ final class SourceFetcher implements CatchUp.Owner {
     /** The only partition of the request in flight, or null. */
     private SourceKey alone;
 
-    private LinkWindow window = new LinkWindow();
+    /** The shortest request on this connection. */
+    private long roundTripMs = Long.MAX_VALUE;
     /** Null unless a partition has or recently had a backlog. */
     private CatchUp catchUp;
 
@@ -83,7 +87,6 @@ final class SourceFetcher implements CatchUp.Owner {
     /** Whether the pause is due to Kagami's own throttle. */
     private boolean paced;
 
-    private int unappended;
     private boolean waitingForBudget;
     private boolean pumpPosted;
     private final AnswerSize size = new AnswerSize();
@@ -104,9 +107,14 @@ final class SourceFetcher implements CatchUp.Owner {
 
     /** Handles responses and errors. */
     interface Listener {
-        /** Handles batches from a catch-up, which continue the log at {@code position}. */
+        /** Handles batches from a catch-up, which continue the log at {@code position}. The walk has verified their checksums. */
         void onBatches(
-                SourceFetcher from, PartitionFetch part, Slot position, ByteBuffer batches, ResponseBuffer buffer);
+                SourceFetcher from,
+                PartitionFetch part,
+                Slot position,
+                ByteBuffer batches,
+                Walk walk,
+                ResponseBuffer buffer);
 
         /** Handles one partition of a current response. To keep its data, retain the buffer. */
         void onPartition(
@@ -143,7 +151,8 @@ final class SourceFetcher implements CatchUp.Owner {
         this.source = source;
         this.node = node;
         this.listener = listener;
-        this.connector = new FetchConnector(mirror.executor(), source, node, ms -> window.onRoundTrip(ms));
+        this.connector = new FetchConnector(mirror.executor(), source, node, this::onRoundTrip);
+        this.unappended = new HeldResponses(mirror.executor(), throttle, budget, this::pump);
         this.versionMax = source.fetchVersionMax();
         budget.join();
     }
@@ -319,7 +328,7 @@ final class SourceFetcher implements CatchUp.Owner {
                 return;
             }
             if (catchUp == null) {
-                window.start(responseBytes, tookMs);
+                LinkWindow window = new LinkWindow(roundTripMs, responseBytes, tookMs);
                 catchUp = new CatchUp(mirror, source, connection, throttle, budget, window, this);
             }
             session.remove(part.sourceKey());
@@ -353,8 +362,8 @@ final class SourceFetcher implements CatchUp.Owner {
     }
 
     @Override
-    public void append(PartitionFetch part, Slot position, ByteBuffer batches, ResponseBuffer buffer) {
-        listener.onBatches(this, part, position, batches, buffer);
+    public void append(PartitionFetch part, Slot position, ByteBuffer batches, Walk walk, ResponseBuffer buffer) {
+        listener.onBatches(this, part, position, batches, walk, buffer);
     }
 
     @Override
@@ -375,7 +384,7 @@ final class SourceFetcher implements CatchUp.Owner {
                 || paused
                 || connector.busy()
                 || session.isEmpty()
-                || unappended > UNAPPENDED_RESPONSES_MAX) {
+                || unappended.count() > UNAPPENDED_RESPONSES_MAX) {
             return;
         }
         if (connection == null) {
@@ -412,7 +421,7 @@ final class SourceFetcher implements CatchUp.Owner {
         long wait = throttle.delayMs();
         if (wait > 0) {
             slowedBy = FetchThrottle.OWN_THROTTLE;
-            pauseFor(Math.min(wait, THROTTLE_MAX_MS));
+            pauseFor(Math.min(wait, FetchThrottle.PAUSE_MAX_MS));
             paced = true;
             return;
         }
@@ -470,12 +479,7 @@ final class SourceFetcher implements CatchUp.Owner {
 
     private void onResponse(Connection used, Plan<SourceKey> plan, long granted, long sentAtMs, Reply reply) {
         long nowMs = mirror.executor().elapsedMs();
-        int held = reply.sizeInBytes();
-        throttle.spend(held);
-        budget.settle(granted, held);
-        ResponseBuffer buffer = new ResponseBuffer(
-                reply, () -> budget.give(held), () -> mirror.executor().post(this::appended));
-        unappended++;
+        ResponseBuffer buffer = unappended.hold(reply, granted);
         try {
             if (used != connection || closed) {
                 return;
@@ -483,7 +487,7 @@ final class SourceFetcher implements CatchUp.Owner {
             inFlight = false;
             suspects.remove(alone);
             connector.succeeded();
-            window.onRoundTrip(nowMs - sentAtMs);
+            onRoundTrip(nowMs - sentAtMs);
             onAnyResponse();
             FetchResponseData body = (FetchResponseData) reply.body();
             if (body.errorCode() != 0) {
@@ -512,12 +516,12 @@ final class SourceFetcher implements CatchUp.Owner {
                 measuredAtMs = requestedAtMs;
                 requestUnreported(plan);
                 if (anyRecords && !closed && suspects.isEmpty()) {
-                    moveBacklogs(reported, held, nowMs - sentAtMs);
+                    moveBacklogs(reported, reply.sizeInBytes(), nowMs - sentAtMs);
                 }
             }
             slowedBy = body.throttleTimeMs() > 0 ? FetchThrottle.SOURCE_QUOTA : null;
             if (body.throttleTimeMs() > 0) {
-                pauseFor(Math.min(body.throttleTimeMs(), THROTTLE_MAX_MS));
+                pauseFor(Math.min(body.throttleTimeMs(), FetchThrottle.PAUSE_MAX_MS));
             } else if (source.redirects() && !anyRecords) {
                 // A redirecting leader responds without waiting.
                 pauseFor(Math.max(0, sentAtMs + mirror.config().fetch().waitMs() - nowMs));
@@ -561,9 +565,13 @@ final class SourceFetcher implements CatchUp.Owner {
         }
     }
 
-    private void appended() {
-        unappended--;
-        pump();
+    /** Continues without waiting for the appends in flight. */
+    void writeOffResponses() {
+        unappended.writeOff();
+        if (catchUp != null) {
+            catchUp.writeOffResponses();
+        }
+        pumpSoon();
     }
 
     private void onSessionError(Errors error) {
@@ -610,7 +618,11 @@ final class SourceFetcher implements CatchUp.Owner {
         connection = made;
         session.reset();
         made.closed().whenComplete((why, bug) -> mirror.executor().post(() -> lost(made, why)));
-        pump();
+        connector.calibrate(made, roundTripMs, this::pump);
+    }
+
+    private void onRoundTrip(long ms) {
+        roundTripMs = Math.min(roundTripMs, ms);
     }
 
     private static boolean malformed(Throwable why) {
@@ -645,10 +657,10 @@ final class SourceFetcher implements CatchUp.Owner {
             connection.close();
         }
         endCatchUp();
-        window = new LinkWindow();
         if (inFlight && malformed(why)) {
             suspect(why);
         }
+        roundTripMs = Long.MAX_VALUE;
         connection = null;
         inFlight = false;
         session.reset();

@@ -156,6 +156,9 @@ final class LagMonitor {
         if (fetch.mirroredEnd() < 0) {
             return Stall.LOG_OFFLINE;
         }
+        if (part.fetch().isLogBlocked()) {
+            return Stall.LOG_BLOCKED;
+        }
         if (part.reportedPhase() == Phase.FAILED
                 || (part.state() != null && part.state().retryAttempt() != 0 && !fetch.responded())) {
             return Stall.FAILED;

@@ -48,6 +48,16 @@ public interface LocalPartitions {
     /** Empty while the partition does not exist here, or its log takes no writes: wait and ask again. */
     Optional<Position> position(MirrorPartition partition);
 
+    /** How long the thread that writes this log has been blocked in one task, normally by its disk; 0 if it is idle. */
+    default long blockedMs(MirrorPartition partition) {
+        return 0;
+    }
+
+    /** Completes after the writes that are queued for the log now; empty if there are none. */
+    default Optional<CompletionStage<Void>> pendingWrites(MirrorPartition partition) {
+        return Optional.empty();
+    }
+
     /**
      * Appends validated batches as received. {@code expectedEndOffset} is the offset the fetch began at; it must equal the log end at
      * append time. The buffer belongs to the callee's loop until the stage completes.

@@ -151,8 +151,9 @@ final class Auditor {
      *
      * @param added null when no source ever had these bytes there; {@code told} says what they claim
      * @param life of the mirror that appends
+     * @param submittedAtMs an append that waits for a hung disk cannot be withdrawn, so its state counts from this time
      */
-    void appending(MirrorPartition id, SimLog log, Batch added, String told, int life) {
+    void appending(MirrorPartition id, SimLog log, Batch added, String told, int life, long submittedAtMs) {
         require(Promise.BYTES, added != null, id + " gets a batch that no source had: " + told);
         PartitionState state = broker.states.get(id);
         require(
@@ -161,7 +162,7 @@ final class Auditor {
                 "append to " + id + " in state " + state);
         boolean late = state != null
                 && state.phase() != Phase.MIRRORING
-                && sim.nowMs() - sinceMs.getOrDefault(id, 0L) > UNHEARD_MS;
+                && submittedAtMs - sinceMs.getOrDefault(id, 0L) > UNHEARD_MS;
         require(Promise.STATES, !late, "append to " + id + " in state " + state);
         require(
                 Promise.WRITER,

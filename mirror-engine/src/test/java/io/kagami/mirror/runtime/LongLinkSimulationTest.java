@@ -3,6 +3,7 @@ package io.kagami.mirror.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.EngineOptions;
+import io.kagami.mirror.core.Stall;
 import io.kagami.mirror.fetch.FlightBudget;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -126,5 +127,48 @@ class LongLinkSimulationTest {
         assertThat(world.source.link.bytes())
                 .as("the backlog is still being copied")
                 .isBetween(28_000_000L, throttle.isEmpty() ? backlogBytes : 37_000_000L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "0, 100", "80, 0", "80, 100"})
+    void aHungLogDirectoryDoesNotHoldUpTheOtherPartitionsOfItsConnection(int roundTripMs, int backlogMegabytes) {
+        prepare(roundTripMs, 20, 20);
+        List<SimSourceLog> hung = createTopic("t0", 3, backlogMegabytes, 0.5);
+        SimSourceLog healthy = createTopic("t1", 1, 1 + backlogMegabytes, 0.5).get(0);
+        start(EngineOptions.DEFAULT);
+        world.run(2_000);
+        world.broker.hang("t0", 60_000);
+        for (int second = 0; second < 50; second++) {
+            hung.forEach(log -> log.appendLarge(10));
+            healthy.appendLarge(10);
+            world.run(1_000);
+            if (second >= 3 + backlogMegabytes / 15) {
+                assertThat(world.status("t1").fetch().mirroredEnd())
+                        .as("after %d s", second)
+                        .isBetween(healthy.end - 1, healthy.end);
+            }
+        }
+        assertThat(world.status("t0").stall()).contains(Stall.LOG_BLOCKED);
+        world.run(30_000);
+        world.assertEqual();
+        assertThat(world.client.open).as("unreleased responses").isEmpty();
+    }
+
+    @Test
+    void aRestartedMirrorWaitsForTheAppendsOfItsPredecessor() {
+        prepare(0, 20, 20);
+        SimSourceLog log = createTopic("t0", 1, 0, 0).get(0);
+        world.startMirror();
+        world.run(5_000);
+        world.broker.hang("t0", 10_000);
+        log.appendLarge(10);
+        world.run(2_000);
+        world.beginAnew();
+        log.appendLarge(10);
+        log.trim(log.end);
+        log.appendLarge(10);
+        // The auditor fails the run if the blocked append is truncated without a ledger entry.
+        world.run(60_000);
+        world.assertEqual();
     }
 }

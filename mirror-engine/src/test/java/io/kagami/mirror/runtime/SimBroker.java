@@ -223,6 +223,34 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
         return new Position(log.start, log.end, log.highWatermark(), lastEpoch, log.leaderEpoch, 0);
     }
 
+    /** The disk of the topic's logs stops responding. */
+    void hang(String topic, long durationMs) {
+        logs.forEach((id, log) -> {
+            if (id.topic().equals(topic) && sim.nowMs() >= log.hungUntil) {
+                log.hungSince = sim.nowMs();
+                log.hungUntil = sim.nowMs() + durationMs;
+                log.loopFreeAt = Math.max(log.loopFreeAt, log.hungUntil);
+            }
+        });
+    }
+
+    @Override
+    public Optional<CompletionStage<Void>> pendingWrites(MirrorPartition partition) {
+        return Optional.ofNullable(logs.get(partition))
+                .filter(log -> log.loopFreeAt >= sim.nowMs())
+                .map(log -> {
+                    CompletableFuture<Void> done = new CompletableFuture<>();
+                    sim.after(log.loopFreeAt - sim.nowMs(), () -> done.complete(null));
+                    return done;
+                });
+    }
+
+    @Override
+    public long blockedMs(MirrorPartition partition) {
+        SimLog log = logs.get(partition);
+        return log != null && sim.nowMs() < log.hungUntil ? sim.nowMs() - log.hungSince : 0;
+    }
+
     @Override
     public long openTransaction(MirrorPartition partition) {
         return openTransaction;
@@ -238,6 +266,7 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
     public CompletionStage<AppendOutcome> appendMirrored(
             MirrorPartition partition, long expectedEndOffset, ByteBuffer batches) {
         int life = sim.life();
+        long submittedAtMs = sim.nowMs();
         auditor.require(
                 Auditor.Promise.WRITER,
                 newest == null || life < 0 || life == newest.life || sim.nowMs() == newestSinceMs,
@@ -250,12 +279,12 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
             if (log.end != expectedEndOffset) {
                 return new AppendOutcome(Result.STALE, at(partition));
             }
-            append(partition, log, batches, life);
+            append(partition, log, batches, life, submittedAtMs);
             return new AppendOutcome(Result.APPENDED, at(partition));
         });
     }
 
-    private void append(MirrorPartition partition, SimLog log, ByteBuffer batches, int life) {
+    private void append(MirrorPartition partition, SimLog log, ByteBuffer batches, int life, long submittedAtMs) {
         int at = batches.position();
         while (at < batches.limit()) {
             byte[] bytes = new byte[BatchHeader.sizeInBytes(batches, at)];
@@ -263,7 +292,12 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
             long base = BatchHeader.baseOffset(batches, at);
             Batch added = source.find(partition.topicId(), partition.partition(), base, bytes);
             auditor.appending(
-                    partition, log, added, "offset " + base + ", epoch " + BatchHeader.leaderEpoch(batches, at), life);
+                    partition,
+                    log,
+                    added,
+                    "offset " + base + ", epoch " + BatchHeader.leaderEpoch(batches, at),
+                    life,
+                    submittedAtMs);
             if (added == null) {
                 throw new IllegalStateException("foreign bytes at " + base);
             }

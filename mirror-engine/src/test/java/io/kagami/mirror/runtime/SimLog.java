@@ -27,6 +27,8 @@ final class SimLog {
 
     long forcedEnd;
     long loopFreeAt;
+    long hungSince;
+    long hungUntil;
     /** Until then its disk does nothing. */
     long offlineUntil;
     /** How often it was cut. */

@@ -68,7 +68,8 @@ final class Swarm {
         COMMIT_HERE,
         REFUSE,
         MOVE_GROUP,
-        DELETE_GROUP
+        DELETE_GROUP,
+        HUNG_DISK
     }
 
     private final SimWorld world;
@@ -216,6 +217,7 @@ final class Swarm {
         switch (trouble) {
             case BACKLOG -> IntStream.range(0, 12).forEach(i -> produce(log));
             case PRODUCE -> produce(log);
+            case HUNG_DISK -> broker.hang("t" + sim.random.nextInt(2), sim.random.nextInt(4_000));
             case ELECT -> elect(log);
             case ELECT_UNCLEAN, ZOMBIE, SOURCE_CRASH, TRIM, CLEAN -> lose(trouble, log);
             case SOURCE_BROKER -> {

@@ -1,0 +1,86 @@
+package io.kagami.broker.partition;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+
+/**
+ * The tasks of one partition, which run one at a time and in order. Partitions take turns on a {@link PartitionLoop}, so a long queue
+ * delays the others by one task only. Thread-safe.
+ */
+final class PartitionQueue implements Executor {
+    /** The first task is running, or its turn is scheduled. */
+    private final Deque<Runnable> tasks = new ArrayDeque<>(2);
+
+    private volatile PartitionLoop loop;
+    private volatile Thread running;
+
+    PartitionQueue(PartitionLoop loop) {
+        this.loop = loop;
+    }
+
+    PartitionLoop loop() {
+        return loop;
+    }
+
+    boolean isEmpty() {
+        synchronized (tasks) {
+            return tasks.isEmpty();
+        }
+    }
+
+    /** Takes effect with the next turn. */
+    void moveTo(PartitionLoop next) {
+        loop = next;
+    }
+
+    /** Whether the caller is a task of this queue. */
+    boolean inLoop() {
+        return Thread.currentThread() == running;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        enqueue(loop.admit(task));
+    }
+
+    /** Queues a client's task. Returns false if the loop has too many or is closed. */
+    boolean offer(Runnable task) {
+        Optional<Runnable> admitted = loop.admitClient(task);
+        admitted.ifPresent(this::enqueue);
+        return admitted.isPresent();
+    }
+
+    private void enqueue(Runnable task) {
+        boolean first;
+        synchronized (tasks) {
+            first = tasks.isEmpty();
+            tasks.add(task);
+        }
+        if (first) {
+            loop.schedule(this::takeTurn);
+        }
+    }
+
+    private void takeTurn() {
+        Runnable task;
+        synchronized (tasks) {
+            task = tasks.getFirst();
+        }
+        running = Thread.currentThread();
+        try {
+            task.run();
+        } finally {
+            running = null;
+            boolean more;
+            synchronized (tasks) {
+                tasks.removeFirst();
+                more = !tasks.isEmpty();
+            }
+            if (more) {
+                loop.schedule(this::takeTurn);
+            }
+        }
+    }
+}

@@ -1,0 +1,76 @@
+package io.kagami.broker.partition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class PartitionLoopsTest {
+    private static final Optional<Path> DISK_A = Optional.of(Path.of("a"));
+    private static final Optional<Path> DISK_B = Optional.of(Path.of("b"));
+
+    private final List<Throwable> failures = new CopyOnWriteArrayList<>();
+    private final PartitionLoops loops = new PartitionLoops(1, (what, failure) -> failures.add(failure));
+    private final CompletableFuture<Void> thaw = new CompletableFuture<>();
+
+    @AfterEach
+    void close() {
+        thaw.complete(null);
+        loops.close();
+        assertThat(failures).isEmpty();
+    }
+
+    private PartitionQueue queue(Optional<Path> directory) {
+        return new PartitionQueue(loops.assign(directory));
+    }
+
+    private static boolean runs(PartitionQueue queue) throws Exception {
+        return CompletableFuture.supplyAsync(queue::inLoop, queue).get(60, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void aHungDirectoryBlocksNeitherAnotherNorAPartitionThatLeftIt() throws Exception {
+        PartitionQueue moved = queue(DISK_A);
+        loops.place(moved, DISK_B);
+        queue(DISK_A).execute(thaw::join);
+        assertThat(runs(queue(DISK_B))).isTrue();
+        assertThat(runs(moved)).isTrue();
+    }
+
+    @Test
+    void tasksKeepTheirOrderAcrossMoves() throws Exception {
+        PartitionQueue queue = queue(DISK_A);
+        List<Integer> expected = IntStream.range(0, 2_000).boxed().toList();
+        List<Integer> order = new ArrayList<>();
+        expected.forEach(number -> queue.execute(() -> {
+            loops.place(queue, number % 2 == 0 ? DISK_A : DISK_B);
+            order.add(number);
+        }));
+        assertThat(runs(queue)).isTrue();
+        assertThat(order).isEqualTo(expected);
+    }
+
+    @Test
+    void partitionsTakeTurnsAndCloseRunsAllQueuedTasks() {
+        PartitionQueue busy = queue(DISK_A);
+        List<String> order = new ArrayList<>();
+        busy.execute(thaw::join);
+        for (int i = 0; i < PartitionLoop.CLIENT_TASKS_MAX; i++) {
+            assertThat(busy.offer(() -> order.add("busy"))).isTrue();
+        }
+        assertThat(busy.offer(() -> order.add("too many"))).isFalse();
+        queue(DISK_A).execute(() -> order.add("other"));
+        thaw.complete(null);
+        loops.close();
+        assertThat(order).hasSize(PartitionLoop.CLIENT_TASKS_MAX + 1).startsWith("other");
+        assertThat(loops.queued()).isZero();
+    }
+}

@@ -1,0 +1,96 @@
+package io.kagami.mirror.fetch;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detaches the partitions of a hung log directory from fetchers that have other partitions, and attaches them when the disk responds.
+ * It checks only while appends are in flight or partitions are held. Used on the mirror's loop only.
+ */
+final class BlockedLogs {
+    private static final Logger LOG = LoggerFactory.getLogger(BlockedLogs.class);
+    private static final long CHECK_MS = 250;
+
+    private final MirrorContext mirror;
+    private final FetcherPool fetchers;
+    private final Set<PartitionFetch> writing = new LinkedHashSet<>();
+    private final Set<PartitionFetch> held = new LinkedHashSet<>();
+    /** Blocked appends that no fetcher waits for any more. */
+    private final Set<PartitionFetch> writtenOff = new HashSet<>();
+
+    private boolean scheduled;
+    private boolean closed;
+
+    BlockedLogs(MirrorContext mirror, FetcherPool fetchers) {
+        this.mirror = mirror;
+        this.fetchers = fetchers;
+    }
+
+    boolean holds(PartitionFetch part) {
+        return held.contains(part);
+    }
+
+    void onAppend(PartitionFetch part) {
+        writing.add(part);
+        writtenOff.remove(part);
+        schedule();
+    }
+
+    private void schedule() {
+        if (!scheduled && !closed) {
+            scheduled = true;
+            mirror.executor().after(CHECK_MS, this::check);
+        }
+    }
+
+    private void check() {
+        scheduled = false;
+        for (PartitionFetch part : List.copyOf(held)) {
+            if (!part.isLogBlocked()) {
+                held.remove(part);
+                fetchers.attach(part);
+            }
+        }
+        writing.removeIf(part -> !part.isWriting());
+        writtenOff.retainAll(writing);
+        List<PartitionFetch> blocked =
+                writing.stream().filter(PartitionFetch::isLogBlocked).toList();
+        if (!blocked.isEmpty()) {
+            fetchers.all().forEach(this::detachBlocked);
+            // A pause or a leader change may have detached a partition from the fetcher that holds its response.
+            if (writtenOff.addAll(
+                    blocked.stream().filter(part -> !part.isAssigned()).toList())) {
+                fetchers.all().forEach(SourceFetcher::writeOffResponses);
+            }
+        }
+        if (!writing.isEmpty() || !held.isEmpty()) {
+            schedule();
+        }
+    }
+
+    private void detachBlocked(SourceFetcher fetcher) {
+        Collection<PartitionFetch> parts = fetcher.parts();
+        List<PartitionFetch> blocked =
+                parts.stream().filter(PartitionFetch::isLogBlocked).toList();
+        if (blocked.isEmpty() || blocked.size() == parts.size()) {
+            return;
+        }
+        LOG.atWarn()
+                .addKeyValue("mirror", mirror.name())
+                .addKeyValue("partitions", Texts.named(blocked, PartitionFetch::toString))
+                .log("Writes to a log directory are blocked; its partitions are not fetched until the disk responds");
+        held.addAll(blocked);
+        blocked.forEach(fetchers::detach);
+    }
+
+    void close() {
+        closed = true;
+    }
+}
