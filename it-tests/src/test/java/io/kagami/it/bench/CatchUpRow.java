@@ -83,13 +83,13 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
     }
 
     private Map<String, Double> kagami(String topic, int run, Lab lab) throws Exception {
-        try (KagamiServer server = KagamiServer.start(lab.dir("kagami"), lab.options(), name() + "-" + run);
-                RawClient client = new RawClient(server.port())) {
+        try (KagamiServer server = KagamiServer.start(lab.dir("kagami"), lab.options(), name() + "-" + run)) {
+            long bytes = Directories.logBytes(lab.source().dataOf(1), topic, partitions);
             long asked = System.nanoTime();
             server.mirror(lab.sourceClient(variant == Variant.SASL_SSL), topic);
             return Copying.measure(
-                    () -> client.count(topic, partitions),
-                    whole(topic, records(lab), lab),
+                    () -> Directories.logBytes(server.data(), topic, partitions),
+                    whole(topic, bytes, lab),
                     asked,
                     List.of(server.pid()),
                     sourcePid(lab),

@@ -126,6 +126,10 @@ final class KagamiServer implements AutoCloseable {
         return "127.0.0.1:" + port;
     }
 
+    Path data() {
+        return dir.resolve("data");
+    }
+
     long pid() {
         return child.pid();
     }

@@ -71,12 +71,28 @@ final class Lab implements AutoCloseable {
             relayPort = Ports.free();
             ForkedKafka.Extensions listeners =
                     new ForkedKafka.Extensions(List.of(secured.listener(), distant), List.of(), List.of());
+            linkSourceLogs();
             source = ForkedKafka.start(
                     new ForkedKafka.Options(KAFKA_VERSION, FOLLOWER_NODE, dir("source"), props, KAFKA_HEAP, listeners));
             secured.createUser(source.bootstrap());
             source.stop(FOLLOWER_NODE);
         }
         return source;
+    }
+
+    /** Only the leader's logs move. The follower writes to the same disk as the other systems. */
+    private void linkSourceLogs() throws IOException {
+        if (options.sourceDir() == null) {
+            return;
+        }
+        Path link = Files.createDirectories(dir("source")).resolve("data1");
+        Path target = Files.createDirectories(options.sourceDir());
+        if (!Files.exists(link)) {
+            Files.createSymbolicLink(link, target);
+        } else if (!Files.isSameFile(link, target)) {
+            throw new IOException(
+                    "the source already has logs in " + link + "; remove " + dir("source") + " to use --source-dir");
+        }
     }
 
     String sourceBootstrap() throws Exception {

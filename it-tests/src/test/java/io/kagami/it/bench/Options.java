@@ -23,6 +23,7 @@ import java.util.Set;
  * @param readSeconds a consumer reads for at least this long
  * @param connections idle connections to open; a quarter as many again are active
  * @param dir for data, logs and results; what lies there is gone on with
+ * @param sourceDir for the logs of the source; null = below {@code dir}
  * @param heap of Kagami, such as 512m; null = what its launcher gives it
  * @param profile record each Kagami with the JDK's flight recorder
  * @param reportOnly measure nothing, print what is there
@@ -43,6 +44,7 @@ record Options(
         int readSeconds,
         int connections,
         Path dir,
+        Path sourceDir,
         String heap,
         boolean profile,
         boolean reportOnly,
@@ -64,6 +66,7 @@ record Options(
               --read SECONDS      a consumer reads at least so long                     [10]
               --connections N     idle connections; N/4 more are active                 [2000]
               --dir DIR           data, logs, results.jsonl, results.json               [it-tests/target/bench]
+              --source-dir DIR    logs of the source, such as a tmpfs                   [below --dir]
               --heap SIZE         heap of Kagami                                        [its launcher's]
               --profile           a flight recording of each Kagami in DIR/profiles
               --report            measure nothing, print what DIR has
@@ -87,6 +90,7 @@ record Options(
             "--read",
             "--connections",
             "--dir",
+            "--source-dir",
             "--heap");
 
     /** @throws IllegalArgumentException with a sentence for the user */
@@ -120,6 +124,9 @@ record Options(
                 number(given, "--read", 10),
                 number(given, "--connections", 2000),
                 dir == null ? defaultDir : Path.of(dir).toAbsolutePath(),
+                given.containsKey("--source-dir")
+                        ? Path.of(given.get("--source-dir")).toAbsolutePath()
+                        : null,
                 given.get("--heap"),
                 given.containsKey("--profile"),
                 given.containsKey("--report"),
