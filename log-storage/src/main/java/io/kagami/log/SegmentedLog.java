@@ -41,8 +41,6 @@ import org.slf4j.LoggerFactory;
  */
 final class SegmentedLog implements PartitionLog {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentedLog.class);
-    /** A longer run of tiny batches would leave the CPU cache between its write and its indexing. */
-    private static final int RUN_BATCHES_MAX = 2048;
 
     private final LogName name;
     private final UUID topicId;
@@ -184,6 +182,7 @@ final class SegmentedLog implements PartitionLog {
     @Override
     public Optional<Appended> appendMirroredUpTo(int leaderEpoch, ByteBuffer batches) {
         requireOnline();
+        long maxTimestampMs = 0;
         long next = endOffset;
         int limit = batches.limit();
         for (int at = batches.position(); at < limit; at += BatchHeader.sizeInBytes(batches, at)) {
@@ -196,10 +195,35 @@ final class SegmentedLog implements PartitionLog {
                 throw new IllegalArgumentException("batch with base offset " + base + " does not continue " + name
                         + ", which ends at " + next + " with the batches before it");
             }
-            next = BatchHeader.lastOffset(batches, at) + 1;
+            next = base + BatchHeader.lastOffsetDelta(batches, at) + 1;
+            maxTimestampMs = Math.max(maxTimestampMs, BatchHeader.maxTimestamp(batches, at));
         }
-        return Optional.of(write(
-                batches, batches.hasRemaining() ? BatchHeader.baseOffset(batches, batches.position()) : endOffset));
+        long baseOffset = batches.hasRemaining() ? BatchHeader.baseOffset(batches, batches.position()) : endOffset;
+        return Optional.of(
+                fitsActiveSegment(batches.remaining(), next - 1, maxTimestampMs)
+                        ? writeWithoutRoll(batches, baseOffset)
+                        : write(batches, baseOffset));
+    }
+
+    /** Whether no batch of an append can roll the segment, which saves a pass over their headers. */
+    private boolean fitsActiveSegment(int bytes, long lastOffset, long maxTimestampMs) {
+        Segment active = chain.active();
+        int indexEntriesMax = bytes / Math.max(BatchHeader.V0_MIN, active.indexIntervalBytes()) + 1;
+        return active.size() > 0
+                && !active.isFullFor(0, indexEntriesMax, bytes, lastOffset, options.segmentBytes())
+                && active.ageMs(maxTimestampMs, clock.millis()) <= options.rollMs(active.baseOffset());
+    }
+
+    private Appended writeWithoutRoll(ByteBuffer batches, long baseOffset) {
+        int bytes = batches.remaining();
+        try {
+            writeRun(batches, batches.position(), batches.limit());
+        } catch (IOException | InternalError e) {
+            throw goOffline(Fence.APPEND, e);
+        }
+        publish();
+        batches.position(batches.limit());
+        return new Appended(baseOffset, endOffset, bytes);
     }
 
     @Override
@@ -226,13 +250,12 @@ final class SegmentedLog implements PartitionLog {
         }
     }
 
-    /** Writes checked batches in runs, which end with a segment or after {@link #RUN_BATCHES_MAX} batches. */
+    /** Writes checked batches in runs, one for each segment. */
     private Appended write(ByteBuffer batches, long baseOffset) {
         int start = batches.position();
         int limit = batches.limit();
         int runStart = start;
         int entries = 0;
-        int count = 0;
         Segment active = chain.active();
         long since = active.bytesSinceEntry();
         long nowMs = clock.millis();
@@ -256,11 +279,6 @@ final class SegmentedLog implements PartitionLog {
                 }
                 since += size;
                 at += size;
-                if (++count % RUN_BATCHES_MAX == 0) {
-                    writeRun(batches, runStart, at);
-                    runStart = at;
-                    entries = 0;
-                }
             }
             writeRun(batches, runStart, limit);
         } catch (IOException | InternalError e) {

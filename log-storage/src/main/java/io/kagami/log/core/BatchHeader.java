@@ -1,8 +1,6 @@
 package io.kagami.log.core;
 
 import java.nio.ByteBuffer;
-import java.util.zip.CRC32;
-import java.util.zip.CRC32C;
 
 /**
  * Reads the header of one batch in place; {@code at} is the index of its first byte. Nothing is checked beyond the buffer's own bounds
@@ -89,15 +87,7 @@ public final class BatchHeader {
 
     /** Whether the checksum fits the bytes; the whole batch must be in the buffer. */
     public static boolean crcValid(ByteBuffer buf, int at) {
-        int size = sizeInBytes(buf, at);
-        if (magic(buf, at) >= 2) {
-            CRC32C crc = new CRC32C();
-            crc.update(buf.slice(at + 21, size - 21));
-            return (int) crc.getValue() == buf.getInt(at + 17);
-        }
-        CRC32 crc = new CRC32();
-        crc.update(buf.slice(at + 16, size - 16));
-        return (int) crc.getValue() == buf.getInt(at + 12);
+        return new BatchChecksums(buf).isValid(at);
     }
 
     public static short attributes(ByteBuffer buf, int at) {

@@ -49,13 +49,15 @@ public final class BatchWalker {
         int maxEpoch = -1;
         long records = 0;
         String fault = null;
+        BatchChecksums checksums = checkCrc ? new BatchChecksums(batches) : null;
         while (limit - at >= BatchHeader.LOG_OVERHEAD) {
-            fault = lengthFault(batches, at);
-            if (fault == null && BatchHeader.sizeInBytes(batches, at) > limit - at) {
+            int size = BatchHeader.sizeInBytes(batches, at);
+            fault = lengthFault(size);
+            if (fault == null && size > limit - at) {
                 break; // torn: the rest was not sent
             }
             if (fault == null) {
-                fault = fault(batches, at, nextOffset, maxEpoch, checkCrc);
+                fault = checkedFault(batches, at, nextOffset, maxEpoch, checksums);
             }
             if (fault != null) {
                 fault = "batch with base offset " + BatchHeader.baseOffset(batches, at) + " at byte " + (at - start)
@@ -72,7 +74,7 @@ public final class BatchWalker {
             lastEpoch = epoch;
             maxEpoch = Math.max(maxEpoch, epoch);
             records += BatchHeader.recordCount(batches, at);
-            at += BatchHeader.sizeInBytes(batches, at);
+            at += size;
         }
         return new Walk(count, at - start, firstOffset, nextOffset, firstEpoch, lastEpoch, maxEpoch, records, fault);
     }
@@ -84,6 +86,11 @@ public final class BatchWalker {
      * @param maxEpoch the least leader epoch it may have, if it has one
      */
     public static String fault(ByteBuffer buf, int at, long nextOffset, int maxEpoch, boolean checkCrc) {
+        return checkedFault(buf, at, nextOffset, maxEpoch, checkCrc ? new BatchChecksums(buf) : null);
+    }
+
+    private static String checkedFault(
+            ByteBuffer buf, int at, long nextOffset, int maxEpoch, BatchChecksums checksums) {
         String header = headerFault(buf, at);
         if (header != null) {
             return header;
@@ -96,7 +103,7 @@ public final class BatchWalker {
         if (epoch >= 0 && epoch < maxEpoch) {
             return "leader epoch " + epoch + " is below epoch " + maxEpoch + " of an earlier batch";
         }
-        if (checkCrc && !BatchHeader.crcValid(buf, at)) {
+        if (checksums != null && !checksums.isValid(at)) {
             return "its checksum does not fit its bytes";
         }
         return null;
@@ -117,7 +124,8 @@ public final class BatchWalker {
      * {@link BatchHeader#V0_MIN} of an older message; the rest of the batch need not be in the buffer.
      */
     public static String headerFault(ByteBuffer buf, int at) {
-        String length = lengthFault(buf, at);
+        int size = BatchHeader.sizeInBytes(buf, at);
+        String length = lengthFault(size);
         if (length != null) {
             return length;
         }
@@ -125,7 +133,7 @@ public final class BatchWalker {
         if (magic < 0 || magic > 2) {
             return "unknown magic " + magic;
         }
-        int size = BatchHeader.sizeInBytes(buf, at);
+
         if (size < BatchHeader.sizeMin(magic)) {
             return "its length of " + size + " bytes is less than the header of a v" + magic + " batch";
         }
@@ -141,8 +149,8 @@ public final class BatchWalker {
         return null;
     }
 
-    private static String lengthFault(ByteBuffer buf, int at) {
-        int length = buf.getInt(at + 8);
+    private static String lengthFault(int size) {
+        int length = size - BatchHeader.LOG_OVERHEAD;
         if (length < BatchHeader.V0_MIN - BatchHeader.LOG_OVERHEAD
                 || length > Integer.MAX_VALUE - BatchHeader.LOG_OVERHEAD) {
             return "impossible length field " + length;
