@@ -71,6 +71,10 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
         String topic = variant == Variant.TINY_BATCHES
                 ? lab.filledWithTinyBatches(partitions, records(lab))
                 : lab.filled(codec, partitions);
+        if (lab.needsWarmUp(name())) {
+            // Otherwise the first system would share its cores with the JIT compiler of the source.
+            kagami(topic, 0, lab);
+        }
         Machine.settle();
         return switch (system) {
             case Systems.KAGAMI -> kagami(topic, run, lab);

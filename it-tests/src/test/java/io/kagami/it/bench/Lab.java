@@ -9,8 +9,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -36,6 +38,7 @@ final class Lab implements AutoCloseable {
             "group.coordinator.rebalance.protocols", "classic");
 
     private final Options options;
+    private final Set<String> warmedUp = new HashSet<>();
     private ForkedKafka source;
     private SecuredListener secured;
     private ForkedKafka.Listener distant;
@@ -250,5 +253,10 @@ final class Lab implements AutoCloseable {
     @Override
     public void close() throws IOException {
         quiet();
+    }
+
+    /** True at the first call for a row. */
+    boolean needsWarmUp(String row) {
+        return warmedUp.add(row);
     }
 }
