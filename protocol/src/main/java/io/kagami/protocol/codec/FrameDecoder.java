@@ -150,7 +150,10 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
     private void collect(ChannelHandlerContext ctx, ByteBuf in) {
         int take = Math.min(in.readableBytes(), length - (frame == null ? 0 : frame.readableBytes()));
         if (frame == null) {
-            frame = memory.first(ctx.alloc(), length, take);
+            // Under the small limit before authentication, memory is taken only as bytes arrive.
+            frame = frameBytesMax <= FrameMemory.FIRST_STEP_BYTES
+                    ? ctx.alloc().directBuffer(take, length)
+                    : memory.first(ctx.alloc(), length, take);
         } else if (frame.writableBytes() < take) {
             memory.grow(frame, length, take);
         }

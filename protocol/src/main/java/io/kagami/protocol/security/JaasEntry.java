@@ -49,7 +49,7 @@ final class JaasEntry {
         return context.configurationEntries().get(0).getLoginModuleName();
     }
 
-    private Map<String, ?> options() {
+    Map<String, ?> options() {
         return context.configurationEntries().get(0).getOptions();
     }
 

@@ -2,16 +2,21 @@ package io.kagami.protocol.security;
 
 import io.kagami.protocol.Causes;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.IdentityCipherSuiteFilter;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.netty.util.ReferenceCountUtil;
+import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
 import java.security.Security;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLException;
 import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
@@ -19,14 +24,33 @@ import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
 /** The TLS context of one client, rebuilt when a store file changes. It uses BoringSSL where that loads; {@code -Dkagami.tls=jdk} forces the JDK. */
 final class TlsContext {
     private static final List<String> PROTOCOLS = List.of("TLSv1.2", "TLSv1.3");
+    /** Only suites with forward secrecy and authenticated encryption. */
+    private static final List<String> SERVER_CIPHERS = List.of(
+            "TLS_AES_128_GCM_SHA256",
+            "TLS_AES_256_GCM_SHA384",
+            "TLS_CHACHA20_POLY1305_SHA256",
+            "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
+            "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+            "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
+            "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
+            "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256",
+            "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
 
     private final SecuritySettings settings;
     private final KeyMaterial material;
+    /** Null on the client side. */
+    private final ClientAuth clientAuth;
+
     private SslContext context;
     private String version;
     private volatile boolean boringSslRejected;
 
     TlsContext(SecuritySettings settings) {
+        this(settings, null);
+    }
+
+    TlsContext(SecuritySettings settings, ClientAuth clientAuth) {
+        this.clientAuth = clientAuth;
         this.settings = settings;
         this.material = new KeyMaterial(settings);
         Object factory = settings.values().get(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG);
@@ -56,7 +80,7 @@ final class TlsContext {
     private SslContext build() {
         List<String> ciphers = settings.list(SslConfigs.SSL_CIPHER_SUITES_CONFIG);
         Provider provider = provider();
-        SslContextBuilder builder = SslContextBuilder.forClient();
+        SslContextBuilder builder = clientAuth == null ? SslContextBuilder.forClient() : serverBuilder();
         material.addTrust(builder);
         boolean unusualKey = !Set.of("RSA", "EC").containsAll(material.addKey(builder));
         // BoringSSL ignores a list of TLS 1.3 cipher suites.
@@ -69,8 +93,12 @@ final class TlsContext {
         builder.sslProvider(jdk ? SslProvider.JDK : SslProvider.OPENSSL)
                 .sslContextProvider(provider)
                 .protocols(protocols())
-                .ciphers(ciphers.isEmpty() ? null : ciphers)
-                .endpointIdentificationAlgorithm(verifiesHostName() ? "HTTPS" : null);
+                .ciphers(
+                        ciphers.isEmpty() ? defaultCiphers() : ciphers,
+                        ciphers.isEmpty() && clientAuth != null
+                                ? SupportedCipherSuiteFilter.INSTANCE
+                                : IdentityCipherSuiteFilter.INSTANCE)
+                .endpointIdentificationAlgorithm(clientAuth == null && verifiesHostName() ? "HTTPS" : null);
 
         try {
             SslContext built = builder.build();
@@ -118,5 +146,21 @@ final class TlsContext {
                     "ssl.enabled.protocols and ssl.protocol must allow TLSv1.2 or TLSv1.3; older versions are not supported");
         }
         return usable;
+    }
+
+    private List<String> defaultCiphers() {
+        return clientAuth == null ? null : SERVER_CIPHERS;
+    }
+
+    /** Netty needs a key manager to create the builder. {@link KeyMaterial#addKey} replaces it. */
+    private SslContextBuilder serverBuilder() {
+        try {
+            return SslContextBuilder.forServer(
+                            KeyManagerFactory.getInstance(settings.text(SslConfigs.SSL_KEYMANAGER_ALGORITHM_CONFIG)))
+                    .clientAuth(clientAuth);
+        } catch (NoSuchAlgorithmException e) {
+            throw new SecurityFault(
+                    "ssl.keymanager.algorithm: " + e.getMessage() + "; remove the key to use the default");
+        }
     }
 }
