@@ -1,8 +1,10 @@
 package io.kagami.broker.cluster;
 
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
+import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import java.util.Collection;
@@ -89,6 +91,9 @@ public interface Cluster extends AutoCloseable {
 
     /** Hands out a durable block; completes with its first id. */
     CompletionStage<Long> allocateProducerIds(int count);
+
+    /** Changes ACLs, credentials or quotas. Returns the state just before the change. */
+    CompletionStage<SecurityState> alterSecurity(ClusterRecord.SecurityChange change);
 
     @Override
     void close();

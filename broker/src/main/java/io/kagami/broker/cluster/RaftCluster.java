@@ -25,6 +25,7 @@ import io.kagami.broker.core.cluster.ClusterRecord.TopicGrown;
 import io.kagami.broker.core.cluster.ClusterRecordCodec;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
@@ -313,6 +314,11 @@ public final class RaftCluster implements Cluster {
     @Override
     public CompletionStage<Long> allocateProducerIds(int count) {
         return propose(new ProducerIdsAllocated(count), (before, after) -> before.nextProducerId());
+    }
+
+    @Override
+    public CompletionStage<SecurityState> alterSecurity(ClusterRecord.SecurityChange change) {
+        return propose(change, (before, after) -> before.security());
     }
 
     /** Proposes a change that was decided elsewhere, such as a step of an adoption. */

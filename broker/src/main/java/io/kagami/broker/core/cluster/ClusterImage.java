@@ -59,4 +59,8 @@ public interface ClusterImage {
 
     /** Mirrored batches may have producer ids below this: none of them is given to a producer any more, whoever holds a block with it. */
     long producerIdsPassed();
+
+    default SecurityState security() {
+        return SecurityState.EMPTY;
+    }
 }

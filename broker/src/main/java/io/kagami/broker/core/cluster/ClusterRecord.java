@@ -2,6 +2,7 @@ package io.kagami.broker.core.cluster;
 
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.acl.Acl;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -84,4 +85,26 @@ public sealed interface ClusterRecord {
 
     /** No producer id below this one is handed out any more. Lower or equal ones change nothing. */
     record ProducerIdsRaised(long nextProducerId) implements ClusterRecord {}
+
+    /** A change of the {@link SecurityState}. */
+    sealed interface SecurityChange extends ClusterRecord {}
+
+    /** Applied atomically. The owner is a mirror's name or {@link AclTable#MANUAL}. */
+    record AclsChanged(String owner, List<Acl> added, List<Acl> removed) implements SecurityChange {}
+
+    /**
+     * Changes the SCRAM credentials of a user.
+     *
+     * @param changes encoded credentials by mechanism name; null deletes one
+     * @param decoySeed random; used only if the state has none yet
+     */
+    record CredentialsChanged(String user, Map<String, String> changes, String decoySeed) implements SecurityChange {
+        @Override
+        public String toString() {
+            return "CredentialsChanged[" + user + ", " + changes.keySet() + "]";
+        }
+    }
+
+    /** A null value removes the quota with that key. */
+    record QuotasChanged(QuotaEntity entity, Map<String, String> changes) implements SecurityChange {}
 }

@@ -82,6 +82,8 @@ public final class ClusterRecordCodec {
             out.int32(r.count());
         } else if (record instanceof ProducerIdsRaised r) {
             out.int64(r.nextProducerId());
+        } else if (record instanceof ClusterRecord.SecurityChange r) {
+            SecurityCodec.write(out, r);
         } else {
             throw new AssertionError(record);
         }
@@ -149,6 +151,8 @@ public final class ClusterRecordCodec {
             return 20;
         } else if (record instanceof SubscriptionChanged) {
             return 21;
+        } else if (record instanceof ClusterRecord.SecurityChange r) {
+            return SecurityCodec.typeOf(r);
         }
         throw new AssertionError(record);
     }
@@ -176,6 +180,7 @@ public final class ClusterRecordCodec {
             case 20 -> new GroupConfigChanged(in.string(), in.strings());
             case 21 -> new SubscriptionChanged(in.string(), in.strings());
             case 19 -> new SourceIdsLearned(in.string(), in.list(() -> new SourceId(in.uuid(), in.uuid())));
+            case SecurityCodec.ACLS, SecurityCodec.CREDENTIALS, SecurityCodec.QUOTAS -> SecurityCodec.read(type, in);
             default ->
                 throw new IllegalStateException("unknown type of metadata record: " + type
                         + ". Another version of this program wrote it: start that one.");

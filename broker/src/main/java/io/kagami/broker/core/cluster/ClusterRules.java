@@ -1,5 +1,6 @@
 package io.kagami.broker.core.cluster;
 
+import io.kagami.broker.core.cluster.ClusterRecord.AclsChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.BrokerConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.ClusterIdSet;
 import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
@@ -71,7 +72,12 @@ public final class ClusterRules {
             return mirrorCreated(state, r);
         } else if (record instanceof MirrorConfigChanged r) {
             return state.mirrors().containsKey(r.mirror()) ? null : unknownMirror(r.mirror());
+        } else if (record instanceof AclsChanged r) {
+            return r.owner().equals(AclTable.MANUAL) || state.mirrors().containsKey(r.owner())
+                    ? null
+                    : unknownMirror(r.owner());
         } else if (record instanceof BrokerConfigChanged
+                || record instanceof ClusterRecord.SecurityChange
                 || record instanceof GroupConfigChanged
                 || record instanceof SubscriptionChanged) {
             return null;

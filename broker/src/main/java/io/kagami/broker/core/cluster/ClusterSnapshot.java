@@ -11,7 +11,9 @@ import org.apache.kafka.common.Uuid;
 
 /** A whole {@link ClusterState} as bytes: {@code int16 version | fields}; sorted, so that equal states give equal bytes. */
 public final class ClusterSnapshot {
-    private static final short VERSION = 6;
+    private static final short VERSION = 7;
+    /** Has no security state. Still written while there is none, so that earlier releases can read the snapshot. */
+    private static final short VERSION_6 = 6;
 
     /** Without subscriptions to metrics. */
     private static final short VERSION_5 = 5;
@@ -28,7 +30,11 @@ public final class ClusterSnapshot {
 
     public static byte[] encode(ClusterState state) {
         ByteWriter out = new ByteWriter();
-        out.int16(VERSION).int64(state.index()).string(state.clusterId()).int64(state.nextProducerId());
+        boolean secured = !state.security().isEmpty();
+        out.int16(secured ? VERSION : VERSION_6)
+                .int64(state.index())
+                .string(state.clusterId())
+                .int64(state.nextProducerId());
         out.list(sorted(state.topics()), e -> write(out, e.getValue()));
         out.list(sorted(state.mirrors()), e -> out.string(e.getValue().name())
                 .string(e.getValue().sourceClusterId())
@@ -41,6 +47,9 @@ public final class ClusterSnapshot {
         out.int64(state.producerIdsPassed());
         out.list(sorted(state.groupConfigs()), e -> out.string(e.getKey()).strings(e.getValue()));
         out.list(sorted(state.subscriptions()), e -> out.string(e.getKey()).strings(e.getValue()));
+        if (secured) {
+            SecurityCodec.writeState(out, state.security());
+        }
         return out.toBytes();
     }
 
@@ -73,7 +82,7 @@ public final class ClusterSnapshot {
                 in.list(() -> groupConfigs.put(in.string(), Map.copyOf(in.strings())));
             }
             Map<String, Map<String, String>> subscriptions = new HashMap<>();
-            if (version >= VERSION) {
+            if (version >= VERSION_6) {
                 in.list(() -> subscriptions.put(in.string(), Map.copyOf(in.strings())));
             }
             return ClusterState.of(
@@ -84,6 +93,7 @@ public final class ClusterSnapshot {
                     brokerConfigs,
                     groupConfigs,
                     subscriptions,
+                    version >= VERSION ? SecurityCodec.readState(in) : SecurityState.EMPTY,
                     nextProducerId,
                     producerIdsPassed,
                     retired);

@@ -52,6 +52,7 @@ public final class ClusterState implements ClusterImage {
             Map.of(),
             Map.of(),
             Map.of(),
+            SecurityState.EMPTY,
             0,
             0);
 
@@ -67,6 +68,7 @@ public final class ClusterState implements ClusterImage {
     private final Map<String, Map<String, String>> brokerConfigs;
     private final Map<String, Map<String, String>> groupConfigs;
     private final Map<String, Map<String, String>> subscriptions;
+    private final SecurityState security;
     private final long nextProducerId;
     private final long producerIdsPassed;
 
@@ -84,6 +86,7 @@ public final class ClusterState implements ClusterImage {
             Map<String, Map<String, String>> brokerConfigs,
             Map<String, Map<String, String>> groupConfigs,
             Map<String, Map<String, String>> subscriptions,
+            SecurityState security,
             long nextProducerId,
             long producerIdsPassed) {
         this.index = index;
@@ -96,6 +99,7 @@ public final class ClusterState implements ClusterImage {
         this.brokerConfigs = brokerConfigs;
         this.groupConfigs = groupConfigs;
         this.subscriptions = subscriptions;
+        this.security = security;
         this.nextProducerId = nextProducerId;
         this.producerIdsPassed = producerIdsPassed;
     }
@@ -160,6 +164,11 @@ public final class ClusterState implements ClusterImage {
     }
 
     @Override
+    public SecurityState security() {
+        return security;
+    }
+
+    @Override
     public long nextProducerId() {
         return nextProducerId;
     }
@@ -197,6 +206,7 @@ public final class ClusterState implements ClusterImage {
             Map<String, Map<String, String>> brokerConfigs,
             Map<String, Map<String, String>> groupConfigs,
             Map<String, Map<String, String>> subscriptions,
+            SecurityState security,
             long nextProducerId,
             long producerIdsPassed,
             Map<Uuid, RetiredTopic> retired) {
@@ -207,6 +217,7 @@ public final class ClusterState implements ClusterImage {
         change.brokerConfigs = Map.copyOf(brokerConfigs);
         change.groupConfigs = Map.copyOf(groupConfigs);
         change.subscriptions = Map.copyOf(subscriptions);
+        change.security = security;
         change.producerIdsPassed = producerIdsPassed;
         topics.forEach(change::put);
         mirrors.forEach(change::put);
@@ -229,6 +240,7 @@ public final class ClusterState implements ClusterImage {
         private Map<String, Map<String, String>> brokerConfigs;
         private Map<String, Map<String, String>> groupConfigs;
         private Map<String, Map<String, String>> subscriptions;
+        private SecurityState security;
         private long nextProducerId;
         private long producerIdsPassed;
 
@@ -243,6 +255,7 @@ public final class ClusterState implements ClusterImage {
             this.brokerConfigs = from.brokerConfigs;
             this.groupConfigs = from.groupConfigs;
             this.subscriptions = from.subscriptions;
+            this.security = from.security;
             this.nextProducerId = from.nextProducerId;
             this.producerIdsPassed = from.producerIdsPassed;
         }
@@ -259,6 +272,7 @@ public final class ClusterState implements ClusterImage {
                     brokerConfigs,
                     groupConfigs,
                     subscriptions,
+                    security,
                     nextProducerId,
                     producerIdsPassed);
         }
@@ -316,6 +330,9 @@ public final class ClusterState implements ClusterImage {
                 r.ids().stream().filter(each -> names.containsKey(each.id())).forEach(each -> learn(r.mirror(), each));
             } else if (record instanceof MirrorDeleted r) {
                 deleteMirror(r.name());
+                security = security.with(security.acls().withoutMirror(r.name()));
+            } else if (record instanceof ClusterRecord.SecurityChange r) {
+                security = security.apply(r);
             } else if (record instanceof TopicAdopted r) {
                 adopt(topic(r.id()), r);
             } else if (record instanceof DesiredSet r) {

@@ -1,0 +1,84 @@
+package io.kagami.broker.core.security;
+
+import static io.kagami.protocol.acl.AclResource.CLUSTER;
+import static io.kagami.protocol.acl.AclResource.CLUSTER_MIRROR;
+import static io.kagami.protocol.acl.AclResource.TOPIC;
+import static org.apache.kafka.common.acl.AclOperation.ALTER;
+import static org.apache.kafka.common.acl.AclOperation.ALTER_CONFIGS;
+import static org.apache.kafka.common.acl.AclOperation.CLUSTER_ACTION;
+import static org.apache.kafka.common.acl.AclOperation.DELETE;
+import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
+import static org.apache.kafka.common.acl.AclOperation.DESCRIBE_CONFIGS;
+import static org.apache.kafka.common.acl.AclOperation.READ;
+import static org.apache.kafka.common.acl.AclOperation.WRITE;
+
+import io.kagami.broker.core.cluster.AclTable;
+import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclHosts;
+import io.kagami.protocol.acl.AclResource;
+import java.util.Set;
+import org.apache.kafka.common.acl.AclOperation;
+
+/**
+ * Decides as Kafka's StandardAuthorizer does: super users may do anything, a DENY overrides any ALLOW, and the default is to deny.
+ *
+ * @param allowIfNoAcl whether everyone may use a resource that no ACL covers
+ */
+public record Authorizer(Set<String> superUsers, boolean allowIfNoAcl) {
+    /** An authenticated principal, such as {@code User:alice}, and the IP address that it connects from. */
+    public record Client(String principal, String host) {}
+
+    public boolean allows(AclTable acls, Client client, AclOperation operation, AclResource type, String name) {
+        if (superUsers.contains(client.principal())) {
+            return true;
+        }
+        // An ACL for all topics must not expose the state of every mirror.
+        if (type == TOPIC
+                && OwnTopics.reserved(name)
+                && !decide(
+                        acls.lookup(CLUSTER, AclResource.CLUSTER_NAME, client.principal()), client, CLUSTER_ACTION)) {
+            return false;
+        }
+        AclTable.Matches matches = acls.lookup(type, name, client.principal());
+        // A configuration taken over from Kafka has no mirror ACLs, and must not let everyone fail over.
+        return matches.resourceHasAcls() ? decide(matches, client, operation) : allowIfNoAcl && type != CLUSTER_MIRROR;
+    }
+
+    private static boolean decide(AclTable.Matches matches, Client client, AclOperation operation) {
+        boolean allowed = false;
+        for (Acl acl : matches.acls()) {
+            if (appliesTo(acl, operation) && AclHosts.matches(acl.host(), client.host())) {
+                if (acl.denies()) {
+                    return false;
+                }
+                allowed = true;
+            }
+        }
+        return allowed;
+    }
+
+    private static boolean appliesTo(Acl acl, AclOperation operation) {
+        return acl.operation() == operation
+                || switch (acl.operation()) {
+                    case ALL -> true;
+                    case READ, WRITE, DELETE, ALTER -> operation == DESCRIBE && !acl.denies();
+                    case ALTER_CONFIGS -> operation == DESCRIBE_CONFIGS && !acl.denies();
+                    default -> false;
+                };
+    }
+
+    /** Whether some topic name exists that the client may write to. That is enough to get a producer ID. */
+    public boolean allowsWriteToAnyTopic(AclTable acls, Client client) {
+        // No topic has this character in its name, so the name stands for any that only a prefix or the wildcard
+        // covers.
+        String unnamed = "?";
+        return allows(acls, client, WRITE, TOPIC, unnamed)
+                || acls.stream()
+                        .filter(acl -> acl.type() == TOPIC && !acl.denies() && appliesTo(acl, WRITE))
+                        .filter(acl -> acl.principal().equals(client.principal())
+                                || acl.principal().equals(Acl.ANY_USER))
+                        .anyMatch(acl -> allows(
+                                acls, client, WRITE, TOPIC, acl.isPrefixed() ? acl.name() + unnamed : acl.name()));
+    }
+}

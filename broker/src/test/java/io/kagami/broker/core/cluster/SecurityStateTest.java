@@ -1,0 +1,82 @@
+package io.kagami.broker.core.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.broker.core.cluster.ClusterRecord.AclsChanged;
+import io.kagami.broker.core.cluster.ClusterRecord.CredentialsChanged;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
+import io.kagami.broker.core.cluster.ClusterRecord.QuotasChanged;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclResource;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class SecurityStateTest {
+    private static final Acl ACL = new Acl(
+            AclResource.GROUP, "g", PatternType.PREFIXED, "User:a", "*", AclOperation.READ, AclPermissionType.ALLOW);
+
+    private ClusterState state = ClusterState.EMPTY;
+
+    /** Each record and each resulting state passes through its codec. */
+    private void apply(ClusterRecord... records) {
+        for (ClusterRecord record : records) {
+            state = ClusterSnapshot.decode(ClusterSnapshot.encode(state.apply(
+                            state.index() + 1,
+                            ClusterRecordCodec.decode(ByteBuffer.wrap(ClusterRecordCodec.encode(record))))
+                    .state()));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "+a +b -a, b",
+        "+a +b -a -b, ''",
+        "+manual +a -a, manual",
+        "+a +manual -a, manual",
+        "+a -b, a",
+        "+a +b -manual, ''",
+        "+a !a, manual",
+        "!a +a, ''"
+    })
+    void anAclLastsWhileItHasAnOwner(String steps, String owners) {
+        apply(
+                new MirrorCreated("a", Map.of("bootstrap.servers", "a:1")),
+                new MirrorCreated("b", Map.of("bootstrap.servers", "b:1")));
+        for (String step : steps.split(" ")) {
+            String owner = step.substring(1).replace("manual", AclTable.MANUAL);
+            apply(
+                    switch (step.charAt(0)) {
+                        case '+' -> new AclsChanged(owner, List.of(ACL), List.of());
+                        case '-' -> new AclsChanged(owner, List.of(), List.of(ACL));
+                        default -> new MirrorDeleted(owner);
+                    });
+        }
+        assertThat(state.security().acls().owners(ACL))
+                .isEqualTo(owners.isEmpty() ? Set.of() : Set.of(owners.replace("manual", AclTable.MANUAL)));
+    }
+
+    @Test
+    void credentialsAndQuotasAreKeptAndOnlyTheyRaiseTheSnapshotVersion() {
+        assertThat(ClusterSnapshot.encode(state)).startsWith(0, 6);
+        QuotaEntity entity = new QuotaEntity(null, QuotaEntity.DEFAULT);
+        apply(
+                new CredentialsChanged("a", Map.of("m", "x"), "first"),
+                new CredentialsChanged("b", Map.of("m", "y"), "second"),
+                new CredentialsChanged("a", Collections.singletonMap("m", null), "third"),
+                new QuotasChanged(entity, Map.of("k", "1")));
+        assertThat(state.security().credentials()).isEqualTo(Map.of("b", Map.of("m", "y")));
+        assertThat(state.security().decoySeed()).isEqualTo("first");
+        assertThat(state.security().quotas()).isEqualTo(Map.of(entity, Map.of("k", "1")));
+        assertThat(ClusterSnapshot.encode(state)).startsWith(0, 7);
+    }
+}
