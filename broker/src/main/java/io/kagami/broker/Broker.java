@@ -1,7 +1,6 @@
 package io.kagami.broker;
 
 import io.kagami.broker.BrokerConfig.Listener;
-import io.kagami.broker.adopt.Adoption;
 import io.kagami.broker.api.ApiVersionsHandler;
 import io.kagami.broker.api.Apis;
 import io.kagami.broker.api.Handler;
@@ -17,7 +16,12 @@ import io.kagami.broker.api.coordinators.GroupOptions;
 import io.kagami.broker.api.coordinators.TxnOptions;
 import io.kagami.broker.api.fetch.FetchHandler;
 import io.kagami.broker.api.fetch.OffsetsHandler;
+import io.kagami.broker.api.guard.GuardedApis;
 import io.kagami.broker.api.produce.ProduceHandler;
+import io.kagami.broker.api.security.MirrorAudit;
+import io.kagami.broker.api.security.SecurityApis;
+import io.kagami.broker.audit.SecurityWriter;
+import io.kagami.broker.auth.BrokerSecurity;
 import io.kagami.broker.clean.CleanerLoop;
 import io.kagami.broker.clean.CleanerMeters;
 import io.kagami.broker.clean.RecordRewriter;
@@ -36,6 +40,7 @@ import io.kagami.broker.core.txn.TxnLimits;
 import io.kagami.broker.metrics.Meters;
 import io.kagami.broker.metrics.ScrapeServer;
 import io.kagami.broker.mirror.BrokerMirrors;
+import io.kagami.broker.mirror.MirrorAclsPort;
 import io.kagami.broker.move.MoveLoops;
 import io.kagami.broker.net.ConnectionLimits;
 import io.kagami.broker.net.ConnectionRate;
@@ -44,6 +49,7 @@ import io.kagami.broker.net.SocketServer;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.quota.ClientQuotas;
 import io.kagami.broker.time.AwakeTime;
 import io.kagami.broker.time.Clocks;
 import io.kagami.broker.time.SettledClock;
@@ -113,11 +119,12 @@ public final class Broker implements AutoCloseable {
     private final Map<String, InetSocketAddress> bound = new LinkedHashMap<>();
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final Meters meters = new Meters(registry);
-    private final AtomicReference<Apis> apis = new AtomicReference<>();
+    private final AtomicReference<Handler> apis = new AtomicReference<>();
     private final AtomicReference<String> missing = new AtomicReference<>("starting");
     private SocketServer server;
     private InetSocketAddress metricsAddress;
     private Cluster cluster;
+    private BrokerSecurity security;
     private PartitionTable partitions;
     private volatile LogDirectory dataDirectories;
     private volatile GroupApis coordinators;
@@ -149,14 +156,11 @@ public final class Broker implements AutoCloseable {
 
     private void start() throws IOException {
         config.warnings().forEach(LOG::warn);
+        security = begun(
+                "security", new BrokerSecurity(config, () -> cluster.image().security(), clock, registry));
         listen();
         missing.set("opening the metadata in " + config.metadataDir());
-        if (config.logDirs().size() == 1) {
-            Files.createDirectories(config.logDirs().get(0));
-        }
-        config.logDirs().forEach(Adoption::refuseUnfinished);
-        Adoption.refuseKafkaMetadata(config.metadataDir());
-        refuseToForget();
+        MetadataDirectory.prepare(config);
         cluster = begun(
                 "metadata",
                 RaftCluster.start(
@@ -196,7 +200,9 @@ public final class Broker implements AutoCloseable {
             live.follow(now -> cleaner.change(cleanerSettings(now.cleaning())));
         }
         missing.set("starting the request handlers");
-        apis.set(Apis.of(families(logs, moves, clocks)));
+        Handler audited = new MirrorAudit(Apis.of(families(logs, moves, clocks))::apply, security.audit());
+        Handler authorized = security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image) : audited;
+        apis.set(new ClientQuotas(authorized, () -> cluster.image().security(), registry));
         writePorts();
         server.start();
         missing.set(null);
@@ -248,7 +254,8 @@ public final class Broker implements AutoCloseable {
                         limits,
                         rate,
                         config.networkThreads(),
-                        (request, session) -> apis.get().apply(request, session),
+                        (request, session) -> apis.get().handle(request, session),
+                        security::of,
                         meters));
         live.follow(now -> server.threads(now.networkThreads()));
         for (Listener each : config.listeners()) {
@@ -315,6 +322,8 @@ public final class Broker implements AutoCloseable {
                 ApiKeys.DESCRIBE_QUORUM.id,
                 new QuorumHandler(cluster, this::advertised, clock)));
         families.add(groups.handlers());
+        SecurityWriter securityWriter = new SecurityWriter(cluster, security.audit());
+        families.add(SecurityApis.handlers(securityWriter, security.authorizer().isPresent()));
         MirrorCredentials credentials = config.mirrorSecurity().credentials();
         ConfigAdmission admission = new ConfigAdmission(credentials);
         BrokerMirrors mirrors = begun(
@@ -332,7 +341,8 @@ public final class Broker implements AutoCloseable {
                         registry,
                         Broker::problem,
                         this::topicDefault,
-                        partitions.cleaning()));
+                        partitions.cleaning(),
+                        new MirrorAclsPort(securityWriter, security.authorizer())));
         partitions.phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
         groups.openTransactions();
@@ -528,21 +538,6 @@ public final class Broker implements AutoCloseable {
                 return;
             } catch (IOException e) {
                 LOG.warn("{} cannot be written in {}: {}", PORTS_FILE, directory, e.toString());
-            }
-        }
-    }
-
-    /** Without its metadata a broker would take every log for a stranger's. */
-    private void refuseToForget() throws IOException {
-        if (Files.isDirectory(config.metadataDir())) {
-            return;
-        }
-        for (Path directory : config.logDirs()) {
-            if (LogDirectories.holdsLogs(directory)) {
-                throw new IOException("there are logs in " + directory + ", but the metadata directory "
-                        + config.metadataDir()
-                        + " is missing: mount or restore it, or set metadata.log.dir. To import another broker's logs,"
-                        + " use kagami storage adopt");
             }
         }
     }

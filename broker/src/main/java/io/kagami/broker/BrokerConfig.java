@@ -3,6 +3,7 @@ package io.kagami.broker;
 import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.config.MirrorSecurityConfig;
+import io.kagami.broker.config.SecurityConfig;
 import io.kagami.broker.core.group.ConsumerLimits;
 import java.nio.file.Path;
 import java.util.List;
@@ -132,5 +133,10 @@ public record BrokerConfig(
     /** The key file for mirror credentials, and what mirror configurations may use on this broker. */
     public MirrorSecurityConfig mirrorSecurity() {
         return MirrorSecurityConfig.of(this);
+    }
+
+    /** TLS and SASL of the listeners, the authorizer and the audit log. */
+    public SecurityConfig security() {
+        return SecurityConfig.of(this);
     }
 }

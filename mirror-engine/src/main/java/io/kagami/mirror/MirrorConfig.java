@@ -58,7 +58,12 @@ public record MirrorConfig(
      * @param groupsEveryMs {@code groups.sync.interval.ms}, or 0 for the metadata refresh interval
      * @param destructiveConfigs {@code config.sync.destructive} is {@code apply}
      */
-    public record Syncs(TopicSelector groups, int groupsEveryMs, boolean destructiveConfigs) {}
+    public record Syncs(
+            TopicSelector groups,
+            int groupsEveryMs,
+            boolean destructiveConfigs,
+            AclRules aclsInclude,
+            AclRules aclsExclude) {}
 
     /** The entries of {@code topics.include} that are plain topic names. */
     public List<String> includedNames() {

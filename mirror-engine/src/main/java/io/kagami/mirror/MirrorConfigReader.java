@@ -80,7 +80,18 @@ final class MirrorConfigReader {
         return new MirrorConfig.Syncs(
                 TopicSelector.of(patterns(MirrorKey.GROUPS_INCLUDE), patterns(MirrorKey.GROUPS_EXCLUDE)),
                 has(MirrorKey.GROUPS_INTERVAL) ? number(MirrorKey.GROUPS_INTERVAL, 1000, 86_400_000) : 0,
-                either(MirrorKey.CONFIG_DESTRUCTIVE, "hold", "apply"));
+                either(MirrorKey.CONFIG_DESTRUCTIVE, "hold", "apply"),
+                aclRules(MirrorKey.ACLS_INCLUDE),
+                aclRules(MirrorKey.ACLS_EXCLUDE));
+    }
+
+    private AclRules aclRules(MirrorKey key) {
+        try {
+            return AclRules.parse(text(key));
+        } catch (IllegalArgumentException e) {
+            problem(key, e.getMessage());
+            return AclRules.parse("");
+        }
     }
 
     private Map<String, String> security() {

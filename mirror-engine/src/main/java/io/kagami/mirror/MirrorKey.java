@@ -129,6 +129,16 @@ public enum MirrorKey {
             ".*",
             ConfigDef.Type.LIST,
             "Regular expressions for groups whose committed offsets are synced."),
+    ACLS_INCLUDE(
+            "acls.include",
+            "*",
+            ConfigDef.Type.STRING,
+            "ACLs to sync, as rules `resourceType;resourceName;operation;permissionType;principal` separated by `||`."),
+    ACLS_EXCLUDE(
+            "acls.exclude",
+            "",
+            ConfigDef.Type.STRING,
+            "ACLs that are neither added nor deleted, in the syntax of acls.include. `*` turns the ACL sync off."),
     GROUPS_EXCLUDE(
             "groups.exclude",
             "",

@@ -22,7 +22,8 @@ public final class MirrorMeters {
     public static final String GROUPS = "groups";
 
     public static final String CONFIGS = "configs";
-    private static final List<String> SYNCS = List.of(GROUPS, CONFIGS);
+    public static final String ACLS = "acls";
+    private static final List<String> SYNCS = List.of(GROUPS, CONFIGS, ACLS);
     static final int TOPIC_TAGS_MAX = 500;
     private static final int ERROR_TAGS_MAX = 100;
 

@@ -40,6 +40,7 @@ public final class ApiTable {
         open(rows, 14, "SyncGroup", 0, 5);
         open(rows, 15, "DescribeGroups", 0, 6);
         open(rows, 16, "ListGroups", 0, 5);
+        open(rows, 17, "SaslHandshake", 0, 1);
         open(rows, API_VERSIONS, "ApiVersions", 0, 5);
         open(rows, 19, "CreateTopics", 2, 7);
         open(rows, 20, "DeleteTopics", 1, 6);
@@ -59,6 +60,7 @@ public final class ApiTable {
         open(rows, 33, "AlterConfigs", 0, 2);
         open(rows, 34, "AlterReplicaLogDirs", 1, 2);
         open(rows, 35, "DescribeLogDirs", 1, 5);
+        open(rows, 36, "SaslAuthenticate", 0, 2);
         open(rows, 37, "CreatePartitions", 0, 3);
         open(rows, 42, "DeleteGroups", 0, 3);
         open(rows, 43, "ElectLeaders", 0, 2);
@@ -66,6 +68,10 @@ public final class ApiTable {
         open(rows, 45, "AlterPartitionReassignments", 0, 1);
         open(rows, 46, "ListPartitionReassignments", 0, 0);
         open(rows, 47, "OffsetDelete", 0, 0);
+        open(rows, 48, "DescribeClientQuotas", 0, 1);
+        open(rows, 49, "AlterClientQuotas", 0, 1);
+        open(rows, 50, "DescribeUserScramCredentials", 0, 0);
+        open(rows, 51, "AlterUserScramCredentials", 0, 0);
         open(rows, 55, "DescribeQuorum", 0, 2);
         open(rows, 57, "UpdateFeatures", 0, 2);
         open(rows, 60, "DescribeCluster", 0, 2);

@@ -1,6 +1,7 @@
 package io.kagami.broker.api;
 
 import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.types.Password;
 
 /**
  * One of the broker's own keys as DescribeConfigs shows it; none is a secret.
@@ -10,4 +11,9 @@ import org.apache.kafka.common.config.ConfigDef;
  * @param doc what it is for
  * @param live whether it can be changed while the broker runs
  */
-public record BrokerSetting(String inFile, String fallback, ConfigDef.Type type, String doc, boolean live) {}
+public record BrokerSetting(String inFile, String fallback, ConfigDef.Type type, String doc, boolean live) {
+    @Override
+    public String toString() {
+        return type == ConfigDef.Type.PASSWORD ? Password.HIDDEN : String.valueOf(inFile == null ? fallback : inFile);
+    }
+}

@@ -101,7 +101,11 @@ public final class BrokerConfigReader {
 
     private BrokerConfig read() {
         List<Path> logDirs = logDirs();
-        ListenerReader addresses = new ListenerReader(this::text, this::fault, warnings::add);
+        ListenerReader addresses = new ListenerReader(
+                key -> entries.containsKey(key) ? entries.get(key).value() : null,
+                this::text,
+                this::fault,
+                warnings::add);
         List<Listener> listeners = running == null ? addresses.listeners() : running.listeners();
         Map<String, String> topicDefaults = new HashMap<>();
         for (TopicKey key : TopicKey.values()) {
@@ -283,6 +287,9 @@ public final class BrokerConfigReader {
             String fallback = key.defaultValue().isEmpty() ? null : key.defaultValue();
             all.put(key.key(), new BrokerSetting(inFile, fallback, key.rule().type(), key.doc(), key.dynamic()));
         }
+        entries.forEach((key, entry) -> ListenerKey.Name.parse(key)
+                .definition()
+                .ifPresent(definition -> all.put(key, definition.setting(entry.value()))));
         return Map.copyOf(all);
     }
 

@@ -76,7 +76,9 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
     public Optional<String> problem(Map<String, String> wanted, Map<String, String> together) {
         Map<String, BrokerKey> known = BrokerKey.byKey();
         for (Map.Entry<String, String> each : new TreeMap<>(wanted).entrySet()) {
-            String problem = problem(known.get(each.getKey()), each.getKey(), each.getValue());
+            String problem = file.security()
+                    .dynamicRefusal(each.getKey(), each.getValue())
+                    .orElseGet(() -> problem(known.get(each.getKey()), each.getKey(), each.getValue()));
             if (problem != null) {
                 return Optional.of(problem);
             }

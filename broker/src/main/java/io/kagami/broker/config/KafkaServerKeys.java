@@ -9,11 +9,11 @@ final class KafkaServerKeys {
     /** Keys of earlier Kafka releases and of its authorizer. */
     private static final Set<String> OTHERS = Set.of(
             """
-            advertised.host.name advertised.port allow.everyone.if.no.acl.found auto.include.jmx.reporter
+            advertised.host.name advertised.port auto.include.jmx.reporter
             broker.id.generation.enable control.plane.listener.name controlled.shutdown.max.retries
             controlled.shutdown.retry.backoff.ms delegation.token.master.key host.name inter.broker.protocol.version
             leader.imbalance.per.broker.percentage log.message.downconversion.enable log.message.format.version
-            log.message.timestamp.difference.max.ms offsets.commit.required.acks port reserved.broker.max.id super.users
+            log.message.timestamp.difference.max.ms offsets.commit.required.acks port reserved.broker.max.id
             """
                     .split("\\s+"));
 
@@ -31,8 +31,8 @@ final class KafkaServerKeys {
     private static final String SECURITY = "is not supported, and ignoring it would weaken security: ";
     private static final String DURABILITY =
             "is not supported with this value, and ignoring it would weaken durability: ";
-    private static final String PLAINTEXT = SECURITY
-            + "Kagami's listeners are PLAINTEXT. Remove it to accept that; TLS and SASL towards a source belong in the mirror's config";
+    private static final String PLAINTEXT = "has no effect, and ignoring it would weaken security: "
+            + "all listeners are PLAINTEXT. Add an SSL or SASL listener, or remove the key; TLS and SASL towards a source belong in the mirror's config";
 
     private KafkaServerKeys() {}
 
@@ -48,10 +48,11 @@ final class KafkaServerKeys {
             return Optional.empty();
         }
         return switch (key) {
-            case "authorizer.class.name", "principal.builder.class", "allow.everyone.if.no.acl.found" ->
+            case "principal.builder.class" ->
                 unless(
-                        value.equalsIgnoreCase("true"),
-                        SECURITY + "Kagami enforces no ACLs. Remove it to give every client full access");
+                        value.endsWith(".DefaultKafkaPrincipalBuilder"),
+                        SECURITY
+                                + "Kagami runs no principal plug-ins. Use ssl.principal.mapping.rules or sasl.kerberos.principal.to.local.rules");
             case "create.topic.policy.class.name", "alter.config.policy.class.name", "client.quota.callback.class" ->
                 Optional.of(SECURITY + "Kagami runs no policy or quota plug-ins. Remove it to accept that");
             case "security.providers" ->
@@ -86,6 +87,20 @@ final class KafkaServerKeys {
                                 SECURITY + "Kagami has no limits per listener. Set the key without its listener prefix")
                         : unless(!key.matches("(listener\\.name\\..*\\.)?(ssl|sasl)\\..*"), PLAINTEXT);
         };
+    }
+
+    /** For a TLS or SASL key that listeners do not read. Only plug-ins matter: the other keys configure a broker as the client of another. */
+    static Optional<String> pluginRefusal(String key, String value) {
+        boolean plugin = Set.of(
+                        "ssl.engine.factory.class",
+                        "sasl.server.callback.handler.class",
+                        "sasl.oauthbearer.jwt.validator.class")
+                .contains(key);
+        boolean builtIn = value.matches(
+                "org\\.apache\\.kafka\\..*\\.(DefaultSslEngineFactory|(OAuthBearerValidator|PlainServer)CallbackHandler|(Broker|Default)JwtValidator)");
+        return unless(
+                !plugin || builtIn || value.isEmpty(),
+                SECURITY + "Kagami's listeners run no plug-ins. Remove it to use the built-in implementation");
     }
 
     private static Optional<String> unless(boolean harmless, String refusal) {

@@ -3,6 +3,8 @@ package io.kagami.broker.config;
 import io.kagami.broker.BrokerConfig.HostPort;
 import io.kagami.broker.BrokerConfig.Listener;
 import io.kagami.broker.ConfigFault;
+import io.kagami.protocol.security.ServerMechanism;
+import io.kagami.protocol.security.ServerTls;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -15,8 +17,10 @@ import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /** Parses and validates listeners and advertised listeners. Resolves host names. */
 final class ListenerReader {
@@ -24,6 +28,7 @@ final class ListenerReader {
             Pattern.compile("([A-Za-z0-9_]+)://(\\[[0-9a-fA-F:.%]+]|[^:\\[\\]/]*):(\\d{1,5})");
     private static final Pattern HTTP = Pattern.compile("http://(\\[[0-9a-fA-F:.%]+]|[^:\\[\\]/]+):(\\d{1,5})/?");
 
+    private final UnaryOperator<String> file;
     private final Function<BrokerKey, String> text;
     private final BiFunction<BrokerKey, String, ConfigFault> fault;
     private final Consumer<String> warnings;
@@ -33,15 +38,18 @@ final class ListenerReader {
      * @param fault says where the key was set
      */
     ListenerReader(
+            UnaryOperator<String> file,
             Function<BrokerKey, String> text,
             BiFunction<BrokerKey, String, ConfigFault> fault,
             Consumer<String> warnings) {
+        this.file = file;
         this.text = text;
         this.fault = fault;
         this.warnings = warnings;
     }
 
     List<Listener> listeners() {
+        checkProtocolMap();
         List<Listener> all = parseListeners(BrokerKey.LISTENERS, true).stream()
                 .map(this::narrowed)
                 .toList();
@@ -49,19 +57,16 @@ final class ListenerReader {
             throw fault.apply(BrokerKey.LISTENERS, "must name at least one listener");
         }
         Set<String> addresses = new HashSet<>();
-        Map<String, String> protocols = protocols();
         for (Listener each : all) {
-            String protocol = protocols.getOrDefault(each.name(), each.name());
-            if (!protocol.equalsIgnoreCase("PLAINTEXT")) {
-                throw fault.apply(
-                        BrokerKey.LISTENERS,
-                        "listener " + each.name() + " has the security protocol " + protocol
-                                + "; only PLAINTEXT is supported (map custom listener names with listener.security.protocol.map)");
-            }
             if (each.address().port() != 0 && !addresses.add(each.address().toString())) {
                 throw fault.apply(BrokerKey.LISTENERS, "two listeners use the address " + each.address());
             }
-            checkReach(each);
+            ListenerSecurityConfig security = security(each);
+            if (security.isSecured()) {
+                checkSecured(each, security);
+            } else {
+                checkReach(each);
+            }
         }
         return all;
     }
@@ -69,6 +74,7 @@ final class ListenerReader {
     /** Kafka's stock file binds all interfaces but advertises localhost, so loopback serves the same clients. */
     private Listener narrowed(Listener listener) {
         if (!listener.address().host().isEmpty()
+                || security(listener).isSecured()
                 || Boolean.parseBoolean(text.apply(BrokerKey.ALLOW_PLAINTEXT))
                 || parseListeners(BrokerKey.ADVERTISED_LISTENERS, false).stream()
                         .noneMatch(each -> each.name().equalsIgnoreCase(listener.name())
@@ -90,11 +96,16 @@ final class ListenerReader {
             throw fault.apply(
                     BrokerKey.LISTENERS,
                     "listener " + listener
-                            + " is plaintext and reachable from other machines, so any client can read and write all topics."
+                            + " is plaintext and reachable from other machines, so any client can "
+                            + (text.apply(BrokerKey.AUTHORIZER).isEmpty()
+                                    ? "read and write all topics."
+                                    : "act as User:ANONYMOUS.")
                             + " Set allow.plaintext=true to accept that");
         }
-        warnings.accept(
-                "listener " + listener + " is plaintext: anyone who can reach it may read and write all topics");
+        warnings.accept("listener " + listener + " is plaintext: anyone who can reach it "
+                + (text.apply(BrokerKey.AUTHORIZER).isEmpty()
+                        ? "may read and write all topics"
+                        : "has the rights of User:ANONYMOUS"));
     }
 
     private boolean loopback(String host) {
@@ -113,16 +124,53 @@ final class ListenerReader {
         }
     }
 
-    private Map<String, String> protocols() {
-        Map<String, String> result = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    private void checkProtocolMap() {
         for (String pair : ValueRule.split(text.apply(BrokerKey.SECURITY_MAP))) {
-            String[] parts = pair.split(":", -1);
-            if (parts.length != 2) {
+            if (pair.split(":", -1).length != 2) {
                 throw fault.apply(BrokerKey.SECURITY_MAP, "\"" + pair + "\" is not NAME:PROTOCOL");
             }
-            result.put(parts[0].strip(), parts[1].strip());
         }
-        return result;
+    }
+
+    private ListenerSecurityConfig security(Listener listener) {
+        SecurityProtocol protocol = ListenerSecurityConfig.protocolOf(
+                        listener.name(), text.apply(BrokerKey.SECURITY_MAP))
+                .orElseThrow(
+                        () -> fault.apply(
+                                BrokerKey.LISTENERS,
+                                "listener " + listener.name()
+                                        + " has no known security protocol; map it to PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL with listener.security.protocol.map"));
+        return new ListenerSecurityConfig(listener.name(), protocol, file);
+    }
+
+    private void checkSecured(Listener listener, ListenerSecurityConfig security) {
+        List<String> mechanisms = security.mechanisms();
+        if (security.usesSasl() && (mechanisms.isEmpty() || !ServerMechanism.NAMES.containsAll(mechanisms))) {
+            throw fault.apply(
+                    BrokerKey.LISTENERS,
+                    "sasl.enabled.mechanisms of listener " + listener.name() + " must be among " + ServerMechanism.NAMES
+                            + ", not " + mechanisms);
+        }
+        if (!security.usesTls()
+                && mechanisms.contains("PLAIN")
+                && !loopback(listener.address().host())
+                && !Boolean.parseBoolean(text.apply(BrokerKey.ALLOW_PLAINTEXT))) {
+            throw fault.apply(
+                    BrokerKey.LISTENERS,
+                    "listener " + listener
+                            + " would receive PLAIN passwords unencrypted from other machines. Use SASL_SSL, or set allow.plaintext=true to accept that");
+        }
+        String clientAuth = file.apply(ServerTls.CLIENT_AUTH);
+        if (security.ignoresClientAuth() && clientAuth != null && !clientAuth.equalsIgnoreCase("none")) {
+            warnings.accept(
+                    "as in Kafka, ssl.client.auth does not apply to a SASL_SSL listener; to require certificates there, set "
+                            + new ListenerKey.Name(listener.name(), null, ServerTls.CLIENT_AUTH));
+        }
+        if (text.apply(BrokerKey.AUTHORIZER).isEmpty()) {
+            warnings.accept(
+                    "listener " + listener
+                            + " has no authorizer: every client that it admits has full access. Set authorizer.class.name to enforce ACLs");
+        }
     }
 
     Map<String, HostPort> advertised(List<Listener> listeners) {

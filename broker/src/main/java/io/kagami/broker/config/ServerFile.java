@@ -13,8 +13,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /** Reduces a server file, which may have been written for Apache Kafka, to valid values of {@link BrokerKey}s. */
 final class ServerFile {
@@ -93,6 +95,8 @@ final class ServerFile {
             accept(KNOWN.get(key), value);
         } else if (SYNONYMS.containsKey(key)) {
             acceptSynonym(key, value);
+        } else if (isListenerSecurity(key) && hasSecuredListener()) {
+            reviewListenerKey(key, value);
         } else if (KafkaServerKeys.contains(key)) {
             KafkaServerKeys.refusal(key, value)
                     .ifPresentOrElse(
@@ -109,6 +113,7 @@ final class ServerFile {
             refuseValue(key, violation);
             return;
         }
+        SecurityConfig.refusal(row, value, file.values()).ifPresent(reason -> errors.add(subject(key) + reason));
         try {
             PathValues.warnings(row, value).forEach(warning -> warnings.add(subject(key) + warning));
         } catch (InvalidPathException e) {
@@ -145,6 +150,54 @@ final class ServerFile {
     }
 
     /** Shows the value as it was written: what a config provider returned may be secret. */
+    private static boolean isListenerSecurity(String key) {
+        ListenerKey.Name name = ListenerKey.Name.parse(key);
+        return name.isTlsOrSasl()
+                || (name.listener() != null && !name.key().startsWith("max.connection"))
+                || key.equals("security.inter.broker.protocol");
+    }
+
+    /** The listener names in the value of a key, in lower case. */
+    private List<String> listenerNames(String key) {
+        return ValueRule.split(file.values().getOrDefault(key, "").toLowerCase(Locale.ROOT)).stream()
+                .map(listener -> listener.split(":", 2)[0])
+                .toList();
+    }
+
+    private boolean hasSecuredListener() {
+        String protocolMap = file.values().getOrDefault(BrokerKey.SECURITY_MAP.key(), "");
+        return listenerNames(BrokerKey.LISTENERS.key()).stream()
+                .anyMatch(listener -> !ListenerSecurityConfig.protocolOf(listener, protocolMap)
+                        .equals(Optional.of(SecurityProtocol.PLAINTEXT)));
+    }
+
+    /** A misspelled key or listener name is an error, because it could leave a listener open. */
+    private void reviewListenerKey(String key, String value) {
+        ListenerKey.Name name = ListenerKey.Name.parse(key);
+        if (name.listener() != null
+                && listenerNames("controller.listener.names").contains(name.listener())) {
+            ignored.add(ConfigText.key(key));
+        } else if (name.listener() != null
+                && !listenerNames(BrokerKey.LISTENERS.key()).contains(name.listener())) {
+            errors.add(subject(key) + "names a listener that listeners does not define; correct or remove it");
+        } else if (name.definition().isPresent()) {
+            ValueRule rule = name.definition().get().rule();
+            Optional.ofNullable(rule.violation(rule.normalize(value)))
+                    .ifPresent(violation -> refuseValue(key, violation));
+            entries.put(name.toString(), new Entry(value, file.where(key)));
+        } else if (ListenerKey.Name.parse(name.key()).definition().isPresent()) {
+            errors.add(subject(key) + "applies to a whole listener; remove the mechanism from its prefix");
+        } else if (KafkaServerKeys.contains(name.key())) {
+            Optional<String> refusal = name.key().equals("principal.builder.class")
+                    ? KafkaServerKeys.refusal(name.key(), value)
+                    : KafkaServerKeys.pluginRefusal(name.key(), value);
+            refusal.ifPresentOrElse(
+                    reason -> errors.add(subject(key) + reason), () -> ignored.add(ConfigText.key(key)));
+        } else {
+            errors.add(file.where(key) + ": unknown key " + ConfigText.key(key) + "; " + advice(name.key()));
+        }
+    }
+
     private void refuseValue(String key, String violation) {
         errors.add(subject(key) + violation + ", not \"" + ConfigText.escape(file.written(key)) + "\"");
     }

@@ -13,6 +13,7 @@ import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.runtime.RunningMirrors;
 import io.kagami.protocol.PrivateApi;
@@ -94,7 +95,8 @@ public final class BrokerMirrors implements AutoCloseable {
             MeterRegistry registry,
             BiFunction<String, String, String> configProblem,
             UnaryOperator<String> configDefault,
-            CleaningGate cleaning) {
+            CleaningGate cleaning,
+            LocalAcls acls) {
         SalvageLoop salvage = new SalvageLoop(partitions);
         Executor later = CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS);
         StateStore states = new StateStore(
@@ -106,7 +108,7 @@ public final class BrokerMirrors implements AutoCloseable {
         LocalBroker local = new LocalBroker(cluster, partitions, salvage);
         RunningMirrors engine = new RunningMirrors(
                 local,
-                new ClusterMetadataPort(cluster, configProblem, configDefault, states::stopped, cleaning),
+                new ClusterMetadataPort(cluster, configProblem, configDefault, states::stopped, cleaning, acls),
                 states,
                 ledger,
                 groups,

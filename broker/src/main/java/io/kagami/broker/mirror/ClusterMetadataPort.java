@@ -9,6 +9,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.partition.CleaningGate;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.protocol.MirrorError;
 import java.util.ArrayList;
@@ -33,6 +34,7 @@ final class ClusterMetadataPort implements LocalCluster {
     private final UnaryOperator<String> configDefault;
     private final Predicate<TopicImage> stopped;
     private final CleaningGate cleaning;
+    private final LocalAcls acls;
 
     /**
      * @param configProblem of a topic key and value: null, or why a topic can't have it
@@ -44,7 +46,9 @@ final class ClusterMetadataPort implements LocalCluster {
             BiFunction<String, String, String> configProblem,
             UnaryOperator<String> configDefault,
             Predicate<TopicImage> stopped,
-            CleaningGate cleaning) {
+            CleaningGate cleaning,
+            LocalAcls acls) {
+        this.acls = acls;
         this.cleaning = cleaning;
         this.cluster = cluster;
         this.stopped = stopped;
@@ -240,5 +244,10 @@ final class ClusterMetadataPort implements LocalCluster {
     @Override
     public Collection<String> configNames() {
         return TopicConfigs.names();
+    }
+
+    @Override
+    public LocalAcls acls() {
+        return acls;
     }
 }

@@ -2,6 +2,7 @@ package io.kagami.broker.mirror;
 
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
@@ -9,11 +10,13 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.acl.AclResource;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -38,10 +41,10 @@ final class LedgerHandler implements Handler {
     public CompletionStage<ApiMessage> handle(Request request, Session session) {
         ReadMirrorLedgerRequest asked = (ReadMirrorLedgerRequest) ((PrivateMessage) request.body()).body();
         return CompletableFuture.completedFuture(
-                PrivateMessages.response(PrivateApi.READ_MIRROR_LEDGER, answer(asked)));
+                PrivateMessages.response(PrivateApi.READ_MIRROR_LEDGER, answer(asked, session.access())));
     }
 
-    private ReadMirrorLedgerResponse answer(ReadMirrorLedgerRequest asked) {
+    private ReadMirrorLedgerResponse answer(ReadMirrorLedgerRequest asked, Access access) {
         if (asked.fromOffset() < 0) {
             return new ReadMirrorLedgerResponse(
                     Errors.INVALID_REQUEST.code(),
@@ -55,6 +58,7 @@ final class LedgerHandler implements Handler {
                     asked.fromOffset(),
                     asked.receipts(),
                     named -> (asked.mirror() == null || asked.mirror().equals(named.mirror()))
+                            && access.allows(AclOperation.DESCRIBE, AclResource.CLUSTER_MIRROR, named.mirror())
                             && (topics.isEmpty() || topics.contains(named.topic())));
             return new ReadMirrorLedgerResponse((short) 0, null, page.texts(), page.nextOffset());
         } catch (RuntimeException e) {

@@ -29,6 +29,7 @@ final class ConnectionPipeline extends ChannelInitializer<Channel> {
     private final SocketOptions options;
     private final BiFunction<Request, Session, CompletionStage<ApiMessage>> handlers;
     private final String listener;
+    private final ConnectionSecurity security;
     private final RequestObserver observer;
     private final ConnectionLimits limits;
     private final ChannelGroup connections;
@@ -42,12 +43,14 @@ final class ConnectionPipeline extends ChannelInitializer<Channel> {
             SocketOptions options,
             BiFunction<Request, Session, CompletionStage<ApiMessage>> handlers,
             String listener,
+            ConnectionSecurity security,
             RequestObserver observer,
             ConnectionLimits limits,
             ChannelGroup connections) {
         this.options = options;
         this.handlers = handlers;
         this.listener = listener;
+        this.security = security;
         this.observer = observer;
         this.limits = limits;
         this.connections = connections;
@@ -73,15 +76,25 @@ final class ConnectionPipeline extends ChannelInitializer<Channel> {
             limits.leave(from);
             observer.connections(-1);
         });
+        FrameDecoder frames = new FrameDecoder(options.requestBytesMax());
         FrameDeadline deadline = new FrameDeadline(options.frameMs());
         channel.pipeline()
                 .addLast("bytes", new ByteMeter(observer))
-                .addLast("idle", new IdleStateHandler(true, 0, 0, Math.max(0, options.idleMs()), TimeUnit.MILLISECONDS))
+                .addLast(
+                        ConnectionSecurity.PLAINTEXT_HANDLER,
+                        new IdleStateHandler(true, 0, 0, Math.max(0, options.idleMs()), TimeUnit.MILLISECONDS))
                 .addLast("deadline", deadline.before())
-                .addLast("frames", new FrameDecoder(options.requestBytesMax()).receiveInPlace(channel))
+                .addLast("frames", frames)
                 .addLast("deadline-frames", deadline.after())
-                .addLast("codec", new ServerCodec())
-                .addLast("dispatcher", new RequestDispatcher(handlers, listener, observer));
+                .addLast(ConnectionSecurity.CODEC_HANDLER, new ServerCodec());
+        Session session = new Session(peer, listener, channel.eventLoop());
+        channel.pipeline()
+                .addLast(
+                        "dispatcher",
+                        new RequestDispatcher(security.secure(channel, session, handlers), session, observer));
+        if (channel.pipeline().get(ConnectionSecurity.TLS_HANDLER) == null) {
+            frames.receiveInPlace(channel);
+        }
     }
 
     private void complain(Channel channel, String why) {

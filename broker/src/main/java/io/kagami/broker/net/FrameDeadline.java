@@ -59,7 +59,8 @@ final class FrameDeadline {
                             if (!ctx.channel().isActive() || bytesIn == bytesOfFrames) {
                                 return;
                             }
-                            if (frames == framesNow) {
+                            // A throttled connection is not read, so its client is not the one that is slow.
+                            if (frames == framesNow && ctx.channel().config().isAutoRead()) {
                                 ctx.fireExceptionCaught(new MalformedFrame("a frame is incomplete after " + limitMs
                                         + " ms, with " + (bytesIn - bytesOfFrames) + " bytes received"));
                             } else {

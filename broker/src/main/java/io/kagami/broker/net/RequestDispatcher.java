@@ -14,7 +14,10 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,7 +53,7 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
     }
 
     private final BiFunction<Request, Session, CompletionStage<ApiMessage>> handlers;
-    private final String listener;
+    private final Session session;
     private final RequestObserver observer;
     private final Queue<Request> waiting = new ArrayDeque<>();
     private final Queue<Slot> outstanding = new ArrayDeque<>();
@@ -58,26 +61,16 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
     private boolean closed;
     private boolean dispatching;
     private int unflushed;
-    private Session session;
+    private ScheduledFuture<?> throttleTimer;
 
     /** @param handlers called on the event loop, in order; the stage may end anywhere; null in it means no answer */
     public RequestDispatcher(
             BiFunction<Request, Session, CompletionStage<ApiMessage>> handlers,
-            String listener,
+            Session session,
             RequestObserver observer) {
         this.handlers = handlers;
-        this.listener = listener;
+        this.session = session;
         this.observer = observer;
-    }
-
-    @Override
-    public void handlerAdded(ChannelHandlerContext ctx) {
-        session = new Session(
-                ctx.channel().remoteAddress() instanceof java.net.InetSocketAddress peer
-                        ? peer
-                        : new java.net.InetSocketAddress(0),
-                listener,
-                ctx.executor());
     }
 
     @Override
@@ -123,7 +116,25 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
     private boolean room(ChannelHandlerContext ctx) {
         return outstanding.size() < OUTSTANDING_MAX
                 && outstandingBytes < OUTSTANDING_BYTES_MAX
-                && ctx.channel().isWritable();
+                && ctx.channel().isWritable()
+                && !throttled(ctx);
+    }
+
+    /** Whether a quota holds back the next request. If so, dispatching resumes when the throttle ends. */
+    private boolean throttled(ChannelHandlerContext ctx) {
+        long nanos = session.throttleNanos();
+        if (nanos > 0 && throttleTimer == null) {
+            throttleTimer = ctx.executor()
+                    .schedule(
+                            () -> {
+                                throttleTimer = null;
+                                dispatch(ctx);
+                                flush(ctx);
+                            },
+                            nanos,
+                            TimeUnit.NANOSECONDS);
+        }
+        return throttleTimer != null;
     }
 
     private void start(ChannelHandlerContext ctx, Request request) {
@@ -253,6 +264,9 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof IdleStateEvent) {
+            if (throttleTimer != null) {
+                return;
+            }
             // A drain may take longer than the idle time; its own timeout bounds it.
             if (!outstanding.isEmpty()
                     && outstanding.peek().request.api().key() == PrivateApi.STOP_MIRROR_TOPICS.key()) {
@@ -267,6 +281,16 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
+        // A producer with acks=0 may disconnect while a quota still holds back its last requests.
+        dispatching = true;
+        while (!closed && !waiting.isEmpty()) {
+            Request request = waiting.remove();
+            if (request.body() instanceof ProduceRequestData produce && produce.acks() == 0) {
+                start(ctx, request);
+            } else {
+                request.release();
+            }
+        }
         discard();
         ctx.fireChannelInactive();
     }
@@ -285,6 +309,9 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
     private void discard() {
         closed = true;
         session.close();
+        if (throttleTimer != null) {
+            throttleTimer.cancel(false);
+        }
         waiting.forEach(Request::release);
         waiting.clear();
         for (Slot slot : outstanding) {

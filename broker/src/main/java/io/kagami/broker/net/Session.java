@@ -1,16 +1,26 @@
 package io.kagami.broker.net;
 
+import io.kagami.broker.core.security.Access;
 import java.net.InetSocketAddress;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 
 /** What is known of one client connection. */
 public final class Session {
+    /** The user of a client that has not authenticated. */
+    public static final String ANONYMOUS = "ANONYMOUS";
+
     private final InetSocketAddress peer;
     private final String listener;
     private final Executor executor;
     private final AtomicReference<String> softwareName = new AtomicReference<>("");
     private volatile boolean closed;
+    private volatile String user = ANONYMOUS;
+    private volatile Supplier<Access> access = () -> Access.UNRESTRICTED;
+    private volatile boolean throttled;
+    private long throttledUntilNanos;
 
     public Session(InetSocketAddress peer, String listener) {
         this(peer, listener, Runnable::run);
@@ -53,6 +63,46 @@ public final class Session {
 
     public void softwareName(String name) {
         softwareName.set(name);
+    }
+
+    public String user() {
+        return user;
+    }
+
+    public String principal() {
+        return "User:" + user;
+    }
+
+    public void authenticate(String name) {
+        user = name;
+    }
+
+    /** What the client may do according to the current ACLs. */
+    public Access access() {
+        return access.get();
+    }
+
+    public void restrict(Supplier<Access> current) {
+        access = current;
+    }
+
+    /** Holds back the connection's next request for at least this long. */
+    public synchronized void throttle(int ms) {
+        long nanos = Math.max(throttleNanos(), TimeUnit.MILLISECONDS.toNanos(ms));
+        throttledUntilNanos = System.nanoTime() + nanos;
+        throttled = true;
+    }
+
+    /** The remaining throttle time, or 0. */
+    long throttleNanos() {
+        if (!throttled) {
+            return 0;
+        }
+        synchronized (this) {
+            long remaining = Math.max(0, throttledUntilNanos - System.nanoTime());
+            throttled = remaining > 0;
+            return remaining;
+        }
     }
 
     @Override

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Listening sockets and the event loops behind them: {@code netty-accept} and {@code netty-io-N}. */
@@ -33,6 +34,7 @@ public final class SocketServer implements AutoCloseable {
     private final ConnectionRate rate;
     private final DescriptorRoom descriptors = DescriptorRoom.ofThisProcess();
     private final BiFunction<Request, Session, CompletionStage<ApiMessage>> handlers;
+    private final Function<String, ConnectionSecurity> security;
     private final RequestObserver observer;
     private final EventLoopGroup accept;
     private final EventLoopGroup io;
@@ -48,7 +50,9 @@ public final class SocketServer implements AutoCloseable {
             ConnectionRate rate,
             int threads,
             BiFunction<Request, Session, CompletionStage<ApiMessage>> handlers,
+            Function<String, ConnectionSecurity> security,
             RequestObserver observer) {
+        this.security = security;
         this.options = options;
         this.limits = limits;
         this.rate = rate;
@@ -99,8 +103,8 @@ public final class SocketServer implements AutoCloseable {
     }
 
     private Channel listen(String listener, InetSocketAddress address) throws IOException {
-        ConnectionPipeline pipeline =
-                new ConnectionPipeline(options, handlers, listener, observer, limits, connections);
+        ConnectionPipeline pipeline = new ConnectionPipeline(
+                options, handlers, listener, security.apply(listener), observer, limits, connections);
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(accept, io)
                 .channel(Transports.serverChannel())

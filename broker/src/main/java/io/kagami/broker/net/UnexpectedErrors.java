@@ -1,13 +1,9 @@
 package io.kagami.broker.net;
 
 import io.kagami.protocol.Request;
-import org.apache.kafka.common.errors.UnknownServerException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.protocol.MessageUtil;
-import org.apache.kafka.common.requests.AbstractRequest;
-import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
  * Answers to requests whose handler failed as it never should: UNKNOWN_SERVER_ERROR for all that was asked, as from Apache Kafka. A client whose
@@ -22,13 +18,6 @@ public final class UnexpectedErrors {
         if (!ApiKeys.hasId(key) || key == ApiKeys.PRODUCE.id) {
             return null;
         }
-        AbstractRequest asked = AbstractRequest.parseRequest(
-                        ApiKeys.forId(key),
-                        request.version(),
-                        MessageUtil.toByteBufferAccessor(request.body(), request.version()))
-                .request;
-        AbstractResponse answer =
-                asked.getErrorResponse(0, new UnknownServerException(Errors.UNKNOWN_SERVER_ERROR.message()));
-        return answer == null ? null : answer.data();
+        return ErrorResponses.of(request, Errors.UNKNOWN_SERVER_ERROR, Errors.UNKNOWN_SERVER_ERROR.message());
     }
 }

@@ -28,6 +28,14 @@ final class ConfigReference {
             | Key | Default | Values | Dynamic | Description |
             |---|---|---|---|---|
             %s
+            ### Listener security
+
+            These keys apply to all listeners. The prefix `listener.name.LISTENER.` overrides one for a listener, and `listener.name.LISTENER.MECHANISM.`
+            for one of its SASL mechanisms. A change needs a restart. See [authentication](authentication.md).
+
+            | Key | Default | Values | Description |
+            |---|---|---|---|
+            %s
             ## Topic configs
 
             Set these when you create a topic, or with `kagami configs --alter --entity-type topics`. A topic without an override uses the broker config in the fourth column.
@@ -63,6 +71,9 @@ final class ConfigReference {
                                 values(key.rule()),
                                 key.dynamic() ? "yes" : "no",
                                 prose(key.doc())))),
+                rows(ListenerKey.ALL.stream()
+                        .map(key -> List.of(
+                                code(key.key()), code(key.defaultValue()), values(key.rule()), prose(key.doc())))),
                 rows(Stream.of(TopicKey.values())
                         .filter(key -> !key.internal())
                         .map(key -> List.of(

@@ -8,6 +8,7 @@ import io.kagami.protocol.Response;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +34,7 @@ class RequestDispatcherTest {
                 answers.add(answer);
                 return answer;
             },
-            "TEST",
+            new Session(new InetSocketAddress(0), "TEST"),
             RequestObserver.NONE));
 
     private void send(int correlationId, int bytes) {

@@ -109,4 +109,6 @@ public interface LocalCluster {
 
     /** Pins the source cluster id, once. */
     CompletionStage<Void> pinSource(String mirror, String sourceClusterId);
+
+    LocalAcls acls();
 }

@@ -30,6 +30,7 @@ public final class Syncs {
     private final SyncTimer groups;
     private final SyncTimer configs;
     private final ConfigSync configSync;
+    private final AclSync acls;
     private final Map<Long, Runnable> comparing = new HashMap<>();
     private long comparisons;
     private int drainsWaiting;
@@ -38,6 +39,7 @@ public final class Syncs {
         this.configSync = configSync;
         this.configs = configSync.timer();
         this.mirror = mirror;
+        this.acls = new AclSync(mirror, source);
         this.synced = new SyncedGroups(mirror);
         this.groupSync = new GroupSync(mirror, source, synced, leaders);
         this.comparison = new GroupComparison(mirror, leaders, synced);
@@ -110,17 +112,20 @@ public final class Syncs {
         }
         configs.soon();
         groups.soon();
+        acls.timer().soon();
     }
 
     public void begin() {
         configs.begin();
         synced.load();
         groups.begin();
+        acls.timer().begin();
     }
 
     /** A partition began to mirror: its offsets need not wait for the next interval. */
     public void mirroring() {
         groups.soon();
+        acls.timer().soon();
         configs.soon();
     }
 
@@ -132,13 +137,13 @@ public final class Syncs {
 
     /** One whole round of each, with stable group offsets; {@code done} gets what they could not do for these topics. */
     public void now(Collection<String> topics, Consumer<List<String>> done) {
-        configs.now(() -> {
+        acls.now(() -> configs.now(() -> {
             drainsWaiting++;
             groups.now(() -> {
                 drainsWaiting--;
                 done.accept(problems(topics));
             });
-        });
+        }));
     }
 
     /** What the last rounds could not do for these topics. */
@@ -146,6 +151,7 @@ public final class Syncs {
         List<String> problems = new ArrayList<>();
         configSync.problems(topics).forEach(text -> problems.add("configs: " + text));
         groupSync.problems(topics).forEach(text -> problems.add("groups: " + text));
+        acls.problem().ifPresent(text -> problems.add("acls: " + text));
         return problems;
     }
 
@@ -155,6 +161,7 @@ public final class Syncs {
         differences.addAll(comparison.differences(List.of(topic), kind -> true));
         differences.addAll(groupSync.differences(topic));
         differences.addAll(clamp.differences(topic));
+        differences.addAll(acls.differences());
         return differences;
     }
 
@@ -166,7 +173,7 @@ public final class Syncs {
     }
 
     public List<MirrorSync> report() {
-        return List.of(groupsReport(), configs.report());
+        return List.of(groupsReport(), configs.report(), acls.report());
     }
 
     private MirrorSync groupsReport() {
@@ -186,5 +193,6 @@ public final class Syncs {
     public void close() {
         groups.close();
         configs.close();
+        acls.close();
     }
 }

@@ -10,6 +10,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Receipt.AbortedTransaction;
 import io.kagami.mirror.core.Salvaged;
+import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -39,6 +40,8 @@ import org.apache.kafka.common.Uuid;
 
 /** The broker around a simulated mirror: metadata, journal and logs survive its crashes. Every append is checked against the source. */
 final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
+    final SimAcls acls = new SimAcls();
+
     final Map<String, Map<String, String>> configs = new HashMap<>();
     final Map<String, String> defaults = new HashMap<>(Map.of("retention.ms", "1000"));
     final Map<String, Map<String, String>> cleaning = new HashMap<>();
@@ -803,5 +806,10 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
             }
         });
         return future;
+    }
+
+    @Override
+    public LocalAcls acls() {
+        return acls;
     }
 }

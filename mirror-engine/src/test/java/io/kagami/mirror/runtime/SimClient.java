@@ -20,8 +20,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
@@ -145,6 +148,12 @@ final class SimClient implements ClusterClient {
                                             asked.api(),
                                             source.mirrors.apply((DescribeClusterMirrorsRequest) asked.body())),
                                     100));
+        }
+        if (request instanceof DescribeAclsRequestData) {
+            return later(anyUp(), () -> reply(source.acls, 100));
+        }
+        if (request instanceof DescribeUserScramCredentialsRequestData) {
+            return later(anyUp(), () -> reply(new DescribeUserScramCredentialsResponseData(), 100));
         }
         return later(anyUp(), () -> {
             DescribeConfigsResponseData body = new DescribeConfigsResponseData();

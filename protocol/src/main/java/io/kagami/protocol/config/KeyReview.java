@@ -22,12 +22,8 @@ public record KeyReview(Map<String, String> accepted, List<String> errors, List<
     }
 
     public static KeyReview ofMirror(Map<String, String> configs, Set<String> known) {
-        return review(
-                configs,
-                known,
-                key -> key.startsWith("acls.")
-                        ? "is not supported yet: mirrors do not sync ACLs; remove it"
-                        : ReplicatorKeys.explain(key, configs, known).orElseGet(() -> refusal(key, known, "mirror")));
+        return review(configs, known, key -> ReplicatorKeys.explain(key, configs, known)
+                .orElseGet(() -> refusal(key, known, "mirror")));
     }
 
     /** Omits the values, which may be secret. */

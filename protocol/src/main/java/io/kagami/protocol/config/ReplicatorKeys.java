@@ -8,7 +8,7 @@ import java.util.Set;
 /** Keys of MirrorMaker 2 and of cluster links, and what corresponds to them in a mirror. */
 final class ReplicatorKeys {
     private static final String REFRESH = "set mirror.metadata.refresh.interval.ms on the broker";
-    private static final String NO_ACLS = "remove it, as mirrors do not sync ACLs";
+    private static final String ACLS = "use acls.include and acls.exclude (all ACLs are synced by default)";
     private static final String SAME_NAMES = "remove it, as mirror topics keep their source names";
     private static final String GROUPS = "use groups.include (offsets of all groups are synced by default)";
     private static final String CONFIGS = "use topic.properties.exclude (topic configs are synced by default)";
@@ -38,7 +38,7 @@ final class ReplicatorKeys {
             emit.heartbeats.interval.seconds emit.offset-syncs.enabled offset.lag.max connector.class key.converter \
             value.converter exactly.once.source.support dedicated.mode.enable.internal.rest: %s
             """
-                    .formatted(REFRESH, NO_ACLS, SAME_NAMES, GROUPS, CONFIGS, NOT_NEEDED));
+                    .formatted(REFRESH, ACLS, SAME_NAMES, GROUPS, CONFIGS, NOT_NEEDED));
 
     private static final Map<String, String> CLUSTER_LINK = table(
             """
@@ -63,7 +63,7 @@ final class ReplicatorKeys {
             topic.config.sync.include: %s
             availability.check.ms availability.check.consecutive.failure.threshold cluster.link.retry.timeout.ms: %s
             """
-                    .formatted(REFRESH, NO_ACLS, SAME_NAMES, GROUPS, CONFIGS, NOT_NEEDED));
+                    .formatted(REFRESH, ACLS, SAME_NAMES, GROUPS, CONFIGS, NOT_NEEDED));
 
     private ReplicatorKeys() {}
 

@@ -27,7 +27,7 @@ public final class MetadataApis {
         AlterConfigsHandler alterations = new AlterConfigsHandler(cluster, options, admission);
         ReplicasHandler replicas = new ReplicasHandler(cluster);
         FixedClusterHandler fixed = new FixedClusterHandler(cluster.nodeId());
-        AclHandler acls = new AclHandler();
+
         return Map.ofEntries(
                 Map.entry(ApiKeys.METADATA.id, metadata::metadata),
                 Map.entry(ApiKeys.DESCRIBE_CLUSTER.id, metadata::describeCluster),
@@ -43,9 +43,6 @@ public final class MetadataApis {
                 Map.entry(ApiKeys.ALTER_PARTITION_REASSIGNMENTS.id, replicas::reassign),
                 Map.entry(ApiKeys.LIST_PARTITION_REASSIGNMENTS.id, replicas::reassignments),
                 Map.entry(ApiKeys.UPDATE_FEATURES.id, fixed::updateFeatures),
-                Map.entry(ApiKeys.UNREGISTER_BROKER.id, fixed::unregisterBroker),
-                Map.entry(ApiKeys.DESCRIBE_ACLS.id, acls::describe),
-                Map.entry(ApiKeys.CREATE_ACLS.id, acls::create),
-                Map.entry(ApiKeys.DELETE_ACLS.id, acls::delete));
+                Map.entry(ApiKeys.UNREGISTER_BROKER.id, fixed::unregisterBroker));
     }
 }

@@ -5,8 +5,10 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.acl.AclResource;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +18,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
@@ -75,6 +78,7 @@ final class MetadataHandler {
         }
         ClusterImage image = cluster.image();
         HostPort here = options.advertised().apply(session.listener());
+        Access access = session.access();
         MetadataResponseData answer =
                 new MetadataResponseData().setClusterId(image.clusterId()).setControllerId(cluster.nodeId());
         answer.brokers()
@@ -83,27 +87,34 @@ final class MetadataHandler {
                         .setHost(here.host())
                         .setPort(here.port()));
         if (version >= 8 && version <= 10 && body.includeClusterAuthorizedOperations()) {
-            answer.setClusterAuthorizedOperations(ALL_CLUSTER_OPERATIONS);
+            answer.setClusterAuthorizedOperations(clusterOperations(session.access()));
         }
         if (asked == null || (version == 0 && asked.isEmpty())) {
-            image.topics().values().forEach(topic -> answer.topics().add(known(topic)));
+            image.topics().values().stream()
+                    .filter(topic -> isVisible(access, topic.name()))
+                    .forEach(topic -> answer.topics().add(known(topic)));
         } else if (asked.stream().anyMatch(topic -> !topic.topicId().equals(Uuid.ZERO_UUID))) {
-            byId(image, asked, answer);
+            byId(image, access, asked, answer);
         } else {
             boolean mayCreate = options.autoCreateTopics() && (version < 4 || body.allowAutoTopicCreation());
-            byName(image, asked, mayCreate, answer);
+            byName(image, access, asked, mayCreate, answer);
         }
         if (version >= 8 && body.includeTopicAuthorizedOperations()) {
             // also of names that there are not: one may create them
             answer.topics().stream()
-                    .filter(topic -> topic.name() != null)
-                    .forEach(topic -> topic.setTopicAuthorizedOperations(ALL_TOPIC_OPERATIONS));
+                    .filter(topic ->
+                            topic.name() != null && topic.errorCode() != Errors.TOPIC_AUTHORIZATION_FAILED.code())
+                    .forEach(topic -> topic.setTopicAuthorizedOperations(topicOperations(access, topic.name())));
         }
         return CompletableFuture.completedFuture(answer);
     }
 
     private void byName(
-            ClusterImage image, List<MetadataRequestTopic> asked, boolean mayCreate, MetadataResponseData answer) {
+            ClusterImage image,
+            Access access,
+            List<MetadataRequestTopic> asked,
+            boolean mayCreate,
+            MetadataResponseData answer) {
         for (MetadataRequestTopic one : asked) {
             String name = one.name();
             if (name == null) {
@@ -111,6 +122,14 @@ final class MetadataHandler {
                 continue;
             }
             TopicImage topic = image.topics().get(name);
+            if (!checkDescribe(access, name) || (topic == null && mayCreate && !access.checkCreateTopic(name))) {
+                if (answer.topics().find(name) == null) {
+                    answer.topics()
+                            .add(unknown(name, Uuid.ZERO_UUID, Errors.TOPIC_AUTHORIZATION_FAILED)
+                                    .setIsInternal(false));
+                }
+                continue;
+            }
             if (topic != null) {
                 if (answer.topics().find(name) == null) {
                     answer.topics().add(known(topic));
@@ -141,14 +160,17 @@ final class MetadataHandler {
         return answer;
     }
 
-    private void byId(ClusterImage image, List<MetadataRequestTopic> asked, MetadataResponseData answer) {
+    private void byId(
+            ClusterImage image, Access access, List<MetadataRequestTopic> asked, MetadataResponseData answer) {
         for (MetadataRequestTopic one : asked) {
             if (one.topicId().equals(Uuid.ZERO_UUID)) {
                 continue;
             }
             answer.topics()
                     .add(image.topic(one.topicId())
-                            .map(this::known)
+                            .map(topic -> checkDescribe(access, topic.name())
+                                    ? known(topic)
+                                    : unknown(null, topic.id(), Errors.TOPIC_AUTHORIZATION_FAILED))
                             .orElseGet(() -> unknown(null, one.topicId(), Errors.UNKNOWN_TOPIC_ID)));
         }
     }
@@ -228,7 +250,7 @@ final class MetadataHandler {
                         .setHost(here.host())
                         .setPort(here.port()));
         if (body.includeClusterAuthorizedOperations()) {
-            answer.setClusterAuthorizedOperations(ALL_CLUSTER_OPERATIONS);
+            answer.setClusterAuthorizedOperations(clusterOperations(session.access()));
         }
         return CompletableFuture.completedFuture(answer);
     }
@@ -237,9 +259,11 @@ final class MetadataHandler {
         DescribeTopicPartitionsRequestData body = (DescribeTopicPartitionsRequestData) request.body();
         ClusterImage image = cluster.image();
         DescribeTopicPartitionsResponseData answer = new DescribeTopicPartitionsResponseData();
+        Access access = session.access();
         TreeSet<String> names = new TreeSet<>();
         if (body.topics().isEmpty()) {
             names.addAll(image.topics().keySet());
+            names.removeIf(name -> !isVisible(access, name));
         } else {
             body.topics().stream().map(TopicRequest::name).forEach(names::add);
         }
@@ -261,6 +285,13 @@ final class MetadataHandler {
                         .setPartitionIndex(0));
                 break;
             }
+            if (!checkDescribe(access, name)) {
+                answer.topics()
+                        .add(new DescribeTopicPartitionsResponseTopic()
+                                .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code())
+                                .setName(name));
+                continue;
+            }
             TopicImage topic = image.topics().get(name);
             if (topic == null) {
                 Errors error = legal(name) ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.INVALID_TOPIC_EXCEPTION;
@@ -269,12 +300,13 @@ final class MetadataHandler {
                                 .setErrorCode(error.code())
                                 .setName(name)
                                 .setIsInternal(OwnTopics.contains(name))
-                                .setTopicAuthorizedOperations(ALL_TOPIC_OPERATIONS));
+                                .setTopicAuthorizedOperations(topicOperations(access, name)));
                 continue;
             }
             int first = name.equals(fromTopic) ? fromPartition : 0;
             int end = Math.min(topic.partitions(), first + room);
-            answer.topics().add(described(topic, first, end));
+            answer.topics()
+                    .add(described(topic, first, end).setTopicAuthorizedOperations(topicOperations(access, name)));
             room -= Math.max(0, end - first);
             if (end < topic.partitions()) {
                 answer.setNextCursor(new DescribeTopicPartitionsResponseData.Cursor()
@@ -299,8 +331,7 @@ final class MetadataHandler {
         DescribeTopicPartitionsResponseTopic answer = new DescribeTopicPartitionsResponseTopic()
                 .setName(topic.name())
                 .setTopicId(topic.id())
-                .setIsInternal(OwnTopics.contains(topic.name()))
-                .setTopicAuthorizedOperations(ALL_TOPIC_OPERATIONS);
+                .setIsInternal(OwnTopics.contains(topic.name()));
         for (int p = first; p < end; p++) {
             boolean online = led.test(topic.name(), p);
             answer.partitions()
@@ -329,5 +360,23 @@ final class MetadataHandler {
 
     private static int bits(int... operations) {
         return IntStream.of(operations).map(operation -> 1 << operation).reduce(0, (a, b) -> a | b);
+    }
+
+    private static boolean isVisible(Access access, String topic) {
+        return access.allows(AclOperation.DESCRIBE, AclResource.TOPIC, topic);
+    }
+
+    private static boolean checkDescribe(Access access, String topic) {
+        return access.check(AclOperation.DESCRIBE, AclResource.TOPIC, topic);
+    }
+
+    private static int topicOperations(Access access, String topic) {
+        return access.restrict(ALL_TOPIC_OPERATIONS, AclResource.TOPIC, topic);
+    }
+
+    private static int clusterOperations(Access access) {
+        return access.allowsOnCluster(AclOperation.DESCRIBE)
+                ? access.restrict(ALL_CLUSTER_OPERATIONS, AclResource.CLUSTER, AclResource.CLUSTER_NAME)
+                : 0;
     }
 }

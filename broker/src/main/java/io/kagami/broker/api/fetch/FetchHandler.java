@@ -6,15 +6,18 @@ import io.kagami.broker.api.fetch.FetchSessions.Turn;
 import io.kagami.broker.api.fetch.FetchSessions.Wanted;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.codec.SliceRecords;
 import io.netty.util.Timeout;
 import io.netty.util.Timer;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +30,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
@@ -122,10 +127,11 @@ public final class FetchHandler implements Handler {
     /** As Apache Kafka answers a replica that is not assigned. */
     private Map<Wanted, PartitionData> refuseFollower(Turn turn, short version, Session session) {
         Map<Wanted, PartitionData> all = new LinkedHashMap<>();
+        boolean isBroker = session.access().checkOnCluster(AclOperation.CLUSTER_ACTION);
         for (Wanted wanted : turn.partitions()) {
             Errors error =
                     wanted.currentLeaderEpoch() >= 0 ? Errors.UNKNOWN_LEADER_EPOCH : Errors.NOT_LEADER_OR_FOLLOWER;
-            Found refused = reader.refused(wanted, error);
+            Found refused = isBroker ? reader.refused(wanted, error) : FetchReader.denied(wanted);
             if (version >= LEADER_HINT_FROM) {
                 hintLeader(refused, here.apply(session.listener()));
             }
@@ -177,11 +183,12 @@ public final class FetchHandler implements Handler {
         /** Reads, and answers when that is enough or the time is over; else waits for the next news. */
         void look() {
             List<Found> found = new ArrayList<>(turn.partitions().size());
+            Predicate<String> readable = readableTopics(session.access());
             long bytes = 0;
             boolean enough = turn.partitions().isEmpty();
             for (Wanted wanted : turn.partitions()) {
                 long left = Math.min(wanted.bytesMax(), limit - bytes);
-                Found each = reader.read(wanted, committed, (int) Math.max(0, left), bytes == 0);
+                Found each = reader.read(wanted, readable, committed, (int) Math.max(0, left), bytes == 0);
                 found.add(each);
                 bytes += each.bytes();
                 enough |= each.atOnce();
@@ -284,5 +291,15 @@ public final class FetchHandler implements Handler {
         if (data.records() instanceof SliceRecords slice) {
             slice.release();
         }
+    }
+
+    /** Checks each topic once per read. A waiting fetch reads again, so it does not outlast a revoked ACL. */
+    private static Predicate<String> readableTopics(Access access) {
+        if (access.equals(Access.UNRESTRICTED)) {
+            return topic -> true;
+        }
+        Map<String, Boolean> checked = new HashMap<>();
+        return topic ->
+                checked.computeIfAbsent(topic, name -> access.check(AclOperation.READ, AclResource.TOPIC, name));
     }
 }

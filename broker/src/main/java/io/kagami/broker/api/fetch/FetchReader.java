@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
@@ -63,9 +64,18 @@ final class FetchReader {
      * @param bytesMax at most this many bytes
      * @param atLeastOne but one whole batch however large
      */
-    Found read(Wanted wanted, boolean committed, int bytesMax, boolean atLeastOne) {
+    Found read(Wanted wanted, Predicate<String> readable, boolean committed, int bytesMax, boolean atLeastOne) {
         Named key = wanted.key();
         Optional<Partition> found = find(key);
+        // The topic is checked before the partition, so that a denied client cannot tell whether either exists.
+        String topic = key.topic() != null
+                ? key.topic()
+                : found.or(() -> partitions.get(key.topicId(), 0))
+                        .map(Partition::topic)
+                        .orElse(null);
+        if (topic != null && !readable.test(topic)) {
+            return denied(wanted);
+        }
         if (found.isEmpty()) {
             Found unknown = failed(wanted, null, unknown(key));
             unknown.data().setAbortedTransactions(List.of());
@@ -92,6 +102,12 @@ final class FetchReader {
         return failure instanceof StorageFault fault && fault.isDamage()
                 ? Errors.CORRUPT_MESSAGE
                 : Errors.KAFKA_STORAGE_ERROR;
+    }
+
+    static Found denied(Wanted wanted) {
+        Found denied = failed(wanted, null, Errors.TOPIC_AUTHORIZATION_FAILED);
+        denied.data().setAbortedTransactions(List.of());
+        return denied;
     }
 
     private Optional<Partition> find(Named key) {

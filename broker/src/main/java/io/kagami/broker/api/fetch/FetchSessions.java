@@ -88,10 +88,10 @@ final class FetchSessions {
         boolean byId = version >= TOPIC_IDS_FROM;
         Map<Named, Wanted> named = named(request, byId);
         if (epoch == INITIAL_EPOCH || epoch == FINAL_EPOCH) {
-            remove(sessions.get(id));
+            remove(find(id, connection));
             return new Turn(Errors.NONE, List.copyOf(named.values()), null, epoch == INITIAL_EPOCH, byId, connection);
         }
-        FetchSession session = sessions.get(id);
+        FetchSession session = find(id, connection);
         if (session == null) {
             return Turn.refused(this, Errors.FETCH_SESSION_ID_NOT_FOUND);
         }
@@ -172,6 +172,12 @@ final class FetchSessions {
 
     private static Named key(String topic, Uuid topicId, int partition, boolean byId) {
         return byId ? new Named(null, topicId, partition) : new Named(topic, Uuid.ZERO_UUID, partition);
+    }
+
+    /** Null also for the session of another user, which would reveal that user's topics. */
+    private FetchSession find(int id, Session connection) {
+        FetchSession session = sessions.get(id);
+        return session != null && session.connection.user().equals(connection.user()) ? session : null;
     }
 
     private void remove(FetchSession session) {

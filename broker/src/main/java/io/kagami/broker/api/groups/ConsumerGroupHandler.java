@@ -8,11 +8,13 @@ import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.acl.AclResource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.DescribedGroup;
@@ -37,7 +39,8 @@ public final class ConsumerGroupHandler {
                 request.version(),
                 clientId == null ? "" : clientId,
                 String.valueOf(session.peer().getAddress()),
-                Uuid.randomUuid().toString());
+                Uuid.randomUuid().toString(),
+                topic -> session.access().allows(AclOperation.DESCRIBE, AclResource.TOPIC, topic));
         return CoordinatorResponses.orElse(
                 atShard(
                         coordinator,

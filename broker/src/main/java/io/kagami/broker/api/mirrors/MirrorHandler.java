@@ -35,6 +35,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.acl.AclResource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -48,6 +49,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -269,6 +271,9 @@ public final class MirrorHandler {
         ClusterImage image = cluster.image();
         List<CompletableFuture<MirrorListing>> listings = new ArrayList<>();
         for (MirrorSpec spec : image.mirrors().values()) {
+            if (!isVisible(session, spec.name())) {
+                continue;
+            }
             long topics = image.topics().values().stream()
                     .filter(topic -> spec.name().equals(topic.mirror()))
                     .count();
@@ -298,6 +303,7 @@ public final class MirrorHandler {
         List<String> asked = question.mirrors();
         List<String> names =
                 new ArrayList<>(asked.isEmpty() ? cluster.image().mirrors().keySet() : asked);
+        names.removeIf(name -> !isVisible(session, name));
         names.sort(null);
         List<CompletableFuture<MirrorDescription>> descriptions = new ArrayList<>();
         for (String name : names) {
@@ -384,5 +390,9 @@ public final class MirrorHandler {
 
     private static Refused unknown(String mirror) {
         return new Refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror '" + mirror + "'.");
+    }
+
+    private static boolean isVisible(Session session, String mirror) {
+        return session.access().allows(AclOperation.DESCRIBE, AclResource.CLUSTER_MIRROR, mirror);
     }
 }

@@ -105,11 +105,14 @@ public final class ProduceHandler implements Handler {
             return Errors.INVALID_REQUIRED_ACKS;
         }
         // a transactional id counts for transactional batches alone, as in Apache Kafka
-        boolean nameless = body.transactionalId() == null
-                && body.topicData().stream()
-                        .flatMap(topic -> topic.partitionData().stream())
-                        .anyMatch(data -> transactional(RecordBatches.bytes(data.records())));
+        boolean nameless = body.transactionalId() == null && hasTransactionalBatch(body);
         return nameless ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED : Errors.NONE;
+    }
+
+    public static boolean hasTransactionalBatch(ProduceRequestData body) {
+        return body.topicData().stream()
+                .flatMap(topic -> topic.partitionData().stream())
+                .anyMatch(data -> transactional(RecordBatches.bytes(data.records())));
     }
 
     private static boolean transactional(ByteBuffer batch) {

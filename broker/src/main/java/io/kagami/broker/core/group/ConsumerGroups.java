@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -127,7 +128,8 @@ final class ConsumerGroups {
             throw new GroupRefusal(
                     Errors.FENCED_MEMBER_EPOCH, "The member's state is not known here: it must join anew.");
         }
-        boolean narrowed = rules.update(draft, memberId, profile(before, beat), out.nowMs);
+        boolean narrowed =
+                rules.update(draft, memberId, profile(before, beat), Optional.of(beat.visibleTopics()), out.nowMs);
         rules.assign(draft, out.nowMs);
         rules.reconcile(draft, memberId, narrowed, owned);
         Seat after = draft.group().member(memberId);

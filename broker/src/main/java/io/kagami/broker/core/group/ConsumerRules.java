@@ -2,6 +2,7 @@ package io.kagami.broker.core.group;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import io.kagami.broker.core.cluster.AclTable;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.ConsumerGroup.Seat;
@@ -23,8 +24,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -40,7 +43,7 @@ final class ConsumerRules {
     private static final long HASH_PRIME = 0x100000001b3L;
 
     /** When a group was last compared with the cluster's topics, and with which. */
-    private record Look(Map<String, TopicImage> topics, long atMs) {}
+    private record Look(Map<String, TopicImage> topics, AclTable acls, long atMs) {}
 
     private final Map<String, Look> looks = new HashMap<>();
     private ConsumerLimits limits;
@@ -82,7 +85,8 @@ final class ConsumerRules {
      *
      * @return whether the member reads other topics than before
      */
-    boolean update(GroupDraft draft, String memberId, Membership next, long nowMs) {
+    boolean update(
+            GroupDraft draft, String memberId, Membership next, Optional<Predicate<String>> visibleTopics, long nowMs) {
         Seat before = draft.group().member(memberId);
         String assignorBefore = draft.group().assignor(defaultAssignor());
         NavigableSet<String> topicsBefore =
@@ -101,7 +105,13 @@ final class ConsumerRules {
             draft.write(new Profile(draft.group().groupId(), memberId, next));
         }
         boolean compare = compareNow(draft.group(), nowMs);
-        boolean otherMatches = resolve(draft, compare, nowMs);
+        // A classic member brings no topic rights, so regular expressions wait for the next heartbeat of another
+        // member.
+        boolean otherMatches =
+                resolve(draft, compare && visibleTopics.isPresent(), visibleTopics.orElse(topic -> false), nowMs);
+        if (compare && visibleTopics.isEmpty() && !draft.group().wantedRegexes().isEmpty()) {
+            forget(draft.group().groupId());
+        }
         // another regular expression that brings nothing new asks for no other assignment, as in Kafka
         boolean due = otherTopics
                 || otherMatches
@@ -123,11 +133,13 @@ final class ConsumerRules {
         if (last != null) {
             boolean early = !group.wantedRegexes().isEmpty()
                     && !Pause.of(last.atMs(), REGEX_INTERVAL_MS).isOver(nowMs);
-            if (early || last.topics() == image.topics()) {
+            if (early
+                    || (last.topics() == image.topics()
+                            && last.acls().equals(image.security().acls()))) {
                 return false;
             }
         }
-        looks.put(group.groupId(), new Look(image.topics(), nowMs));
+        looks.put(group.groupId(), new Look(image.topics(), image.security().acls(), nowMs));
         return true;
     }
 
@@ -145,7 +157,7 @@ final class ConsumerRules {
     }
 
     /** Looks for the topics of the regular expressions where that may bring something new; whether it did. */
-    private boolean resolve(GroupDraft draft, boolean compare, long nowMs) {
+    private boolean resolve(GroupDraft draft, boolean compare, Predicate<String> visibleTopics, long nowMs) {
         String groupId = draft.group().groupId();
         Set<String> wanted = draft.group().wantedRegexes();
         dropRegexes(draft, wanted);
@@ -157,7 +169,10 @@ final class ConsumerRules {
             }
             Pattern pattern = compiled(regex);
             NavigableSet<String> topics = new TreeSet<>();
-            image.topics().keySet().stream().filter(pattern::matches).forEach(topics::add);
+            image.topics().keySet().stream()
+                    .filter(pattern::matches)
+                    .filter(visibleTopics)
+                    .forEach(topics::add);
             if (known == null || !known.topics().equals(topics)) {
                 draft.write(new Regex(groupId, regex, new Matches(topics, image.index(), nowMs)));
                 other |= known != null || !topics.isEmpty();

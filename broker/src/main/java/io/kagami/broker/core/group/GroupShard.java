@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -92,7 +93,18 @@ public final class GroupShard implements Shard<Outcome> {
             short version,
             String clientId,
             String clientHost,
-            String newId) {}
+            String newId,
+            Predicate<String> visibleTopics) {
+        /** For a member that may describe every topic. */
+        public Heartbeat(
+                ConsumerGroupHeartbeatRequestData request,
+                short version,
+                String clientId,
+                String clientHost,
+                String newId) {
+            this(request, version, clientId, clientHost, newId, topic -> true);
+        }
+    }
 
     /** The only writer of what the log holds. While loading no timers run. */
     public void replay(GroupRecord record) {

@@ -1,0 +1,139 @@
+package io.kagami.broker.api.security;
+
+import io.kagami.broker.api.Handler;
+import io.kagami.broker.audit.AuditLog;
+import io.kagami.broker.net.Session;
+import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
+import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
+import io.kagami.protocol.MirrorResource;
+import io.kagami.protocol.PrivateMessage;
+import io.kagami.protocol.Request;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterConfigsResponseData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+
+/** Audits each request that changes a mirror, with its result. Config values are left out, because they include secrets. */
+public final class MirrorAudit implements Handler {
+    private final Handler next;
+    private final AuditLog audit;
+
+    public MirrorAudit(Handler next, AuditLog audit) {
+        this.next = next;
+        this.audit = audit;
+    }
+
+    @Override
+    public CompletionStage<ApiMessage> handle(Request request, Session session) {
+        CompletionStage<ApiMessage> handled = next.handle(request, session);
+        ApiMessage body = request.body();
+        String event = event(body);
+        return event == null
+                ? handled
+                : handled.thenCompose(
+                        response -> audit.recordAll(event, AuditLog.Actor.of(session), details(body, response))
+                                .thenApply(written -> response));
+    }
+
+    /** Null for a request that cannot change a mirror. */
+    private static String event(ApiMessage request) {
+        if (request instanceof PrivateMessage message) {
+            return switch (message.api()) {
+                case CREATE_CLUSTER_MIRROR -> "mirror.create";
+                case ALTER_CLUSTER_MIRROR -> "mirror.alter";
+                case DELETE_CLUSTER_MIRROR -> "mirror.delete";
+                case START_MIRROR_TOPICS -> "mirror.start";
+                case STOP_MIRROR_TOPICS -> "mirror.stop";
+                case PAUSE_MIRROR_TOPICS -> "mirror.pause";
+                case RESUME_MIRROR_TOPICS -> "mirror.resume";
+                case RECOVER_MIRROR_TOPICS -> "mirror.recover";
+                case WRITE_MIRROR_STATES -> "mirror.write-states";
+                case LIST_CLUSTER_MIRRORS,
+                        DESCRIBE_CLUSTER_MIRRORS,
+                        READ_MIRROR_LEDGER,
+                        READ_MIRROR_STATES,
+                        READ_MIRROR_OFFSETS,
+                        BUMP_LEADER_EPOCHS -> null;
+            };
+        }
+        boolean alters =
+                (request instanceof IncrementalAlterConfigsRequestData incremental && !incremental.validateOnly())
+                        || (request instanceof AlterConfigsRequestData legacy && !legacy.validateOnly());
+        return alters ? "mirror.alter" : null;
+    }
+
+    private static List<Map<String, Object>> details(ApiMessage request, ApiMessage response) {
+        if (request instanceof IncrementalAlterConfigsRequestData body) {
+            return ((IncrementalAlterConfigsResponseData) response)
+                    .responses().stream()
+                            .filter(result -> result.resourceType() == MirrorResource.TYPE)
+                            .map(result -> configChange(
+                                    result.resourceName(),
+                                    result.errorCode(),
+                                    body.resources().find(MirrorResource.TYPE, result.resourceName()).configs().stream()
+                                            .map(config -> config.name())))
+                            .toList();
+        }
+        if (request instanceof AlterConfigsRequestData body) {
+            return ((AlterConfigsResponseData) response)
+                    .responses().stream()
+                            .filter(result -> result.resourceType() == MirrorResource.TYPE)
+                            .map(result -> configChange(
+                                    result.resourceName(),
+                                    result.errorCode(),
+                                    body.resources().find(MirrorResource.TYPE, result.resourceName()).configs().stream()
+                                            .map(config -> config.name())))
+                            .toList();
+        }
+        return mirrorRequest(((PrivateMessage) request).body(), ((PrivateMessage) response).body());
+    }
+
+    private static List<Map<String, Object>> mirrorRequest(Body request, Body response) {
+        if (request instanceof WriteMirrorStatesRequest write) {
+            return List.of(result(write.mirror(), ((PartitionEpochsResponse) response).errorCode()));
+        }
+        MirrorResponse outcome = (MirrorResponse) response;
+        if (request instanceof CreateClusterMirrorRequest create) {
+            return List.of(configChange(create.mirror(), outcome.errorCode(), create.configs().keySet().stream()));
+        }
+        if (request instanceof AlterClusterMirrorRequest alter) {
+            return List.of(configChange(alter.mirror(), outcome.errorCode(), alter.changes().keySet().stream()));
+        }
+        if (request instanceof DeleteClusterMirrorRequest delete) {
+            return List.of(result(delete.mirror(), outcome.errorCode()));
+        }
+        MirrorTopicsRequest command = (MirrorTopicsRequest) request;
+        Map<String, String> topics = new TreeMap<>();
+        outcome.topics().forEach(topic -> topics.put(topic.topic(), MirrorError.nameOf(topic.errorCode())));
+        Map<String, Object> details = result(command.mirror(), outcome.errorCode());
+        details.putAll(Map.of("topics", topics, "options", command.options()));
+        return command.options().contains(Permit.DRY_RUN.option()) ? List.of() : List.of(details);
+    }
+
+    /** Lists only known keys: an unknown one may be a fragment of a misquoted secret. */
+    private static Map<String, Object> configChange(String mirror, short errorCode, Stream<String> keys) {
+        Map<String, Object> details = result(mirror, errorCode);
+        details.put("keys", keys.filter(MirrorKey.allNames()::contains).sorted().toList());
+        return details;
+    }
+
+    private static Map<String, Object> result(String mirror, short errorCode) {
+        return new HashMap<>(Map.of("mirror", mirror, "error", MirrorError.nameOf(errorCode)));
+    }
+}

@@ -1,0 +1,61 @@
+package io.kagami.broker.api.security;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.broker.api.Handler;
+import io.kagami.broker.api.MetadataErrors;
+import io.kagami.broker.audit.SecurityWriter;
+import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.broker.net.ErrorResponses;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The handlers of this package, by API key. */
+public final class SecurityApis {
+    private SecurityApis() {}
+
+    public static Map<Short, Handler> handlers(SecurityWriter security, boolean hasAuthorizer) {
+        AclHandler acls = new AclHandler(security);
+        ScramHandler credentials = new ScramHandler(security);
+        QuotaHandler quotas = new QuotaHandler(security);
+        // A connection handles these two itself while it expects them.
+        Handler unexpectedSasl =
+                failing(Errors.ILLEGAL_SASL_STATE, "SaslAuthenticate request received after successful authentication");
+        Handler disabled = failing(Errors.SECURITY_DISABLED, "No Authorizer is configured.");
+        return Map.of(
+                ApiKeys.SASL_HANDSHAKE.id,
+                unexpectedSasl,
+                ApiKeys.SASL_AUTHENTICATE.id,
+                unexpectedSasl,
+                ApiKeys.DESCRIBE_ACLS.id,
+                hasAuthorizer
+                        ? acls::describe
+                        : failing(Errors.SECURITY_DISABLED, "No Authorizer is configured on the broker"),
+                ApiKeys.CREATE_ACLS.id,
+                hasAuthorizer ? acls::create : disabled,
+                ApiKeys.DELETE_ACLS.id,
+                hasAuthorizer ? acls::delete : disabled,
+                ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS.id,
+                credentials::describe,
+                ApiKeys.ALTER_USER_SCRAM_CREDENTIALS.id,
+                credentials::alter,
+                ApiKeys.DESCRIBE_CLIENT_QUOTAS.id,
+                quotas::describe,
+                ApiKeys.ALTER_CLIENT_QUOTAS.id,
+                quotas::alter);
+    }
+
+    private static Handler failing(Errors error, String message) {
+        return (request, session) -> completedFuture(ErrorResponses.of(request, error, message));
+    }
+
+    /** The error of a metadata change, or NONE. */
+    static CompletableFuture<Refusal> outcome(CompletionStage<Void> change) {
+        return change.handle((done, failure) ->
+                        failure == null ? Refusal.of(Errors.NONE, null) : MetadataErrors.refusalIn(failure))
+                .toCompletableFuture();
+    }
+}

@@ -1,0 +1,97 @@
+package io.kagami.broker.audit;
+
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Appends lines to the audit file on its own thread. A line that cannot be written goes to the server log. */
+public final class AuditLoop implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(AuditLoop.class);
+    private static final long FILE_BYTES_MAX = 64 << 20;
+    private static final int OLD_FILES = 9;
+    private static final int QUEUE_MAX = 10_000;
+    /** A hung disk must not hold up a failover. */
+    private static final long WAIT_MS = 1000;
+
+    private final Path file;
+    private final long fileBytesMax;
+    private final ExecutorService thread = new ThreadPoolExecutor(
+            1,
+            1,
+            0,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(QUEUE_MAX),
+            new DefaultThreadFactory("audit-loop", true));
+
+    public AuditLoop(Path file) {
+        this(file, FILE_BYTES_MAX);
+    }
+
+    AuditLoop(Path file, long fileBytesMax) {
+        this.file = file;
+        this.fileBytesMax = fileBytesMax;
+    }
+
+    /** Completes when the operating system has the lines, or after a second. */
+    public CompletionStage<Void> append(List<String> lines) {
+        try {
+            return CompletableFuture.runAsync(() -> write(lines), thread)
+                    .copy()
+                    .completeOnTimeout(null, WAIT_MS, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException e) {
+            divert(lines, "its queue is full or closed");
+            return CompletableFuture.completedFuture(null);
+        }
+    }
+
+    /** Opens the file each time, so an external tool may move it away. */
+    private void write(List<String> lines) {
+        try {
+            if (Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) && Files.size(file) >= fileBytesMax) {
+                rotate();
+            }
+            Files.write(file, lines, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        } catch (IOException e) {
+            divert(lines, e.toString());
+        }
+    }
+
+    private void rotate() throws IOException {
+        for (int age = OLD_FILES - 1; age >= 0; age--) {
+            Path older = age == 0 ? file : Path.of(file + "." + age);
+            if (Files.exists(older)) {
+                Files.move(older, Path.of(file + "." + (age + 1)), StandardCopyOption.REPLACE_EXISTING);
+            }
+        }
+    }
+
+    private void divert(List<String> lines, String reason) {
+        lines.forEach(line -> LOG.warn("Cannot write to the audit log {} ({}): {}", file, reason, line));
+    }
+
+    @Override
+    public void close() {
+        thread.shutdown();
+        try {
+            if (!thread.awaitTermination(WAIT_MS, TimeUnit.MILLISECONDS)) {
+                LOG.warn("The audit log {} does not respond; its last lines may be missing", file);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

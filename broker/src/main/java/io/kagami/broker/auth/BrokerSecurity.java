@@ -1,0 +1,149 @@
+package io.kagami.broker.auth;
+
+import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.ConfigFault;
+import io.kagami.broker.audit.AuditLog;
+import io.kagami.broker.audit.AuditLoop;
+import io.kagami.broker.config.ListenerSecurityConfig;
+import io.kagami.broker.config.SecurityConfig;
+import io.kagami.broker.core.cluster.AclTable;
+import io.kagami.broker.core.cluster.SecurityState;
+import io.kagami.broker.core.security.Access;
+import io.kagami.broker.core.security.Authorizer;
+import io.kagami.broker.net.ConnectionSecurity;
+import io.kagami.broker.net.Session;
+import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.security.ScramCredentials;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.apache.kafka.common.acl.AclOperation;
+
+/** Builds the authentication, authorization and audit log of a broker from its configuration. */
+public final class BrokerSecurity implements AutoCloseable {
+    private final Optional<Authorizer> authorizer;
+    private final Supplier<SecurityState> state;
+    private final AuthLoop workers = new AuthLoop();
+    private final AuditLoop auditWriter;
+    private final AuditLog audit;
+    private final Counter denials;
+    private final Map<String, SecuredListener> listeners = new HashMap<>();
+
+    /**
+     * Loads certificates, keytabs and signing keys. The state is not read before the first connection.
+     *
+     * @throws ConfigFault if a listener or the audit log is unusable
+     */
+    public BrokerSecurity(
+            BrokerConfig broker, Supplier<SecurityState> state, InstantSource clock, MeterRegistry registry) {
+        SecurityConfig config = broker.security();
+        requireWritable(config.auditLog().toAbsolutePath(), broker.metadataDir().toAbsolutePath());
+        this.authorizer = config.authorizer();
+        this.state = state;
+        this.auditWriter = new AuditLoop(config.auditLog());
+        this.audit = new AuditLog(auditWriter, clock);
+        this.denials = registry.counter("kagami.authorization.denials");
+        LoginContext context = new LoginContext(
+                workers,
+                audit,
+                registry.counter("kagami.authentication.failures"),
+                clock,
+                config.failedLoginDelayMs(),
+                broker.requestBytesMax());
+        try {
+            config.listeners().stream()
+                    .filter(ListenerSecurityConfig::isSecured)
+                    .forEach(listener ->
+                            listeners.put(listener.name(), new SecuredListener(listener, context, new Credentials())));
+        } catch (RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    private static void requireWritable(Path file, Path metadataDir) {
+        Path directory = file.getParent();
+        boolean writable = Files.exists(file)
+                ? Files.isWritable(file) && !Files.isDirectory(file)
+                : metadataDir.startsWith(directory) || (Files.isDirectory(directory) && Files.isWritable(directory));
+        if (!writable) {
+            throw new ConfigFault(
+                    "audit.log.file: " + file + " cannot be written; name a file in an existing, writable directory");
+        }
+    }
+
+    public AuditLog audit() {
+        return audit;
+    }
+
+    public Optional<Authorizer> authorizer() {
+        return authorizer;
+    }
+
+    public ConnectionSecurity of(String listener) {
+        SecuredListener secured = listeners.get(listener);
+        return (channel, session, handlers) -> {
+            String host = session.peer().getAddress().getHostAddress();
+            authorizer.ifPresent(rules -> session.restrict(() -> new SessionAccess(rules, session, host)));
+            return secured == null ? handlers : secured.secure(channel, session, handlers);
+        };
+    }
+
+    @Override
+    public void close() {
+        workers.close();
+        listeners.values().forEach(SecuredListener::close);
+        auditWriter.close();
+    }
+
+    private final class Credentials implements ScramCredentials.Store {
+        @Override
+        public Map<String, Map<String, String>> users() {
+            return state.get().credentials();
+        }
+
+        @Override
+        public String decoySeed() {
+            return state.get().decoySeed();
+        }
+    }
+
+    private final class SessionAccess implements Access {
+        private final AclTable acls = state.get().acls();
+        private final Authorizer rules;
+        private final Session session;
+        private final Authorizer.Client client;
+
+        SessionAccess(Authorizer rules, Session session, String host) {
+            this.rules = rules;
+            this.session = session;
+            this.client = new Authorizer.Client(session.principal(), host);
+        }
+
+        @Override
+        public boolean allows(AclOperation operation, AclResource type, String name) {
+            return rules.allows(acls, client, operation, type, name);
+        }
+
+        @Override
+        public boolean check(AclOperation operation, AclResource type, String name) {
+            boolean allowed = allows(operation, type, name);
+            if (!allowed) {
+                denials.increment();
+                audit.accessDenied(session, operation, type, name);
+            }
+            return allowed;
+        }
+
+        @Override
+        public boolean allowsWriteToAnyTopic() {
+            return rules.allowsWriteToAnyTopic(acls, client);
+        }
+    }
+}

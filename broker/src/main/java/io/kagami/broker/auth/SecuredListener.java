@@ -1,0 +1,103 @@
+package io.kagami.broker.auth;
+
+import io.kagami.broker.ConfigFault;
+import io.kagami.broker.config.ListenerSecurityConfig;
+import io.kagami.broker.net.ConnectionSecurity;
+import io.kagami.broker.net.Session;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.Request;
+import io.kagami.protocol.codec.FrameDecoder;
+import io.kagami.protocol.codec.RegionCopier;
+import io.kagami.protocol.security.ScramCredentials;
+import io.kagami.protocol.security.SecurityFault;
+import io.kagami.protocol.security.ServerMechanism;
+import io.kagami.protocol.security.ServerTls;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.ssl.SslHandler;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The certificates and SASL mechanisms of one listener, which it installs on each new connection. */
+final class SecuredListener implements ConnectionSecurity, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SecuredListener.class);
+    private static final long RELOAD_INTERVAL_MS = 3000;
+
+    private final ListenerSecurityConfig config;
+    private final LoginContext context;
+    /** Null on SASL_PLAINTEXT. */
+    private final ServerTls tls;
+
+    private final Map<String, ServerMechanism> mechanisms = new HashMap<>();
+    private String reloadError;
+
+    SecuredListener(ListenerSecurityConfig config, LoginContext context, ScramCredentials.Store credentials) {
+        this.config = config;
+        this.context = context;
+        try {
+            tls = config.usesTls() ? new ServerTls(config.tls()) : null;
+            config.mechanisms()
+                    .forEach(name -> mechanisms.put(name, ServerMechanism.open(name, config.sasl(name), credentials)));
+        } catch (SecurityFault e) {
+            close();
+            throw new ConfigFault("listener " + config.name() + ": " + e.getMessage(), e);
+        }
+        if (tls != null) {
+            context.workers().every(RELOAD_INTERVAL_MS, this::reload);
+        }
+    }
+
+    ListenerSecurityConfig config() {
+        return config;
+    }
+
+    Optional<ServerMechanism> mechanism(String name) {
+        return Optional.ofNullable(mechanisms.get(name));
+    }
+
+    private void reload() {
+        try {
+            if (tls.reload()) {
+                LOG.info("Listener {} has reloaded its certificates", config.name());
+            }
+            reloadError = null;
+        } catch (RuntimeException e) {
+            String error = Causes.rootMessage(e);
+            if (!error.equals(reloadError)) {
+                LOG.warn("Listener {} keeps its previous certificates: {}", config.name(), error);
+            }
+            reloadError = error;
+        }
+    }
+
+    @Override
+    public BiFunction<Request, Session, CompletionStage<ApiMessage>> secure(
+            Channel channel, Session session, BiFunction<Request, Session, CompletionStage<ApiMessage>> handlers) {
+        Login login = new Login(channel, session, context);
+        ChannelPipeline pipeline = channel.pipeline();
+        if (tls != null) {
+            SslHandler handler = tls.newHandler(channel.alloc());
+            pipeline.addBefore(PLAINTEXT_HANDLER, TLS_HANDLER, handler)
+                    .addBefore(PLAINTEXT_HANDLER, "tls-gate", new TlsGate(tls, handler, login, config.usesSasl()))
+                    .addAfter(PLAINTEXT_HANDLER, "regions", new RegionCopier());
+        }
+        if (!config.usesSasl()) {
+            return handlers;
+        }
+        SaslSession sasl = new SaslSession(channel, session, this, context, login, handlers);
+        pipeline.get(FrameDecoder.class).limit(config.frameBytesMax());
+        pipeline.addBefore(CODEC_HANDLER, "sasl-gate", new SaslGate(sasl, config.frameBytesMax()));
+        return sasl;
+    }
+
+    @Override
+    public void close() {
+        mechanisms.values().forEach(ServerMechanism::close);
+    }
+}

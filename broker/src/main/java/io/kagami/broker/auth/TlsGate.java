@@ -1,0 +1,71 @@
+package io.kagami.broker.auth;
+
+import io.kagami.broker.net.Session;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.security.ServerTls;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import io.netty.util.ReferenceCountUtil;
+import java.io.IOException;
+import javax.net.ssl.SSLException;
+
+/** Follows the TLS handler. Takes the user from the client certificate, and passes on no data before that has succeeded. */
+final class TlsGate extends ChannelInboundHandlerAdapter {
+    private static final String MECHANISM = "SSL";
+
+    private final ServerTls tls;
+    private final SslHandler handler;
+    private final Login login;
+    private final boolean saslFollows;
+    private boolean open;
+
+    TlsGate(ServerTls tls, SslHandler handler, Login login, boolean saslFollows) {
+        this.tls = tls;
+        this.handler = handler;
+        this.login = login;
+        this.saslFollows = saslFollows;
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (event instanceof SslHandshakeCompletionEvent handshake) {
+            if (handshake.isSuccess()) {
+                admit(ctx);
+            } else if (handshake.cause() instanceof SSLException cause) {
+                // The message of NotSslRecordException can quote what the client sent.
+                login.fail(
+                        MECHANISM,
+                        null,
+                        cause instanceof NotSslRecordException
+                                ? "the client does not use TLS"
+                                : Causes.rootMessage(cause));
+            }
+        }
+        ctx.fireUserEventTriggered(event);
+    }
+
+    private void admit(ChannelHandlerContext ctx) {
+        try {
+            if (!saslFollows) {
+                login.succeed(tls.user(handler.engine().getSession()).orElse(Session.ANONYMOUS));
+            }
+            open = true;
+        } catch (IOException | RuntimeException e) {
+            login.fail(MECHANISM, null, Causes.rootMessage(e));
+            ctx.close();
+        }
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        if (open) {
+            ctx.fireChannelRead(message);
+        } else {
+            ReferenceCountUtil.release(message);
+            ctx.close();
+        }
+    }
+}

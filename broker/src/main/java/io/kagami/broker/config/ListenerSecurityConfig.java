@@ -1,0 +1,109 @@
+package io.kagami.broker.config;
+
+import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.security.ServerTls;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+
+/** The TLS and SASL settings of one listener. A prefixed key overrides a less specific one. */
+public final class ListenerSecurityConfig {
+    private final String name;
+    private final SecurityProtocol protocol;
+    private final UnaryOperator<String> file;
+
+    /** The function returns a key's value in the server file, or null. */
+    ListenerSecurityConfig(String name, SecurityProtocol protocol, UnaryOperator<String> file) {
+        this.name = name;
+        this.protocol = protocol;
+        this.file = file;
+    }
+
+    /** The protocol of a listener according to listener.security.protocol.map, or else its own name. */
+    static Optional<SecurityProtocol> protocolOf(String listener, String protocolMap) {
+        String mapped = ValueRule.split(protocolMap).stream()
+                .map(pair -> pair.split(":", 2))
+                .filter(pair -> pair.length == 2 && pair[0].strip().equalsIgnoreCase(listener))
+                .map(pair -> pair[1].strip())
+                .reduce(listener, (earlier, later) -> later);
+        return Stream.of(SecurityProtocol.values())
+                .filter(each -> each.name.equalsIgnoreCase(mapped))
+                .findFirst();
+    }
+
+    public String name() {
+        return name;
+    }
+
+    public boolean usesTls() {
+        return ClientSecurity.isEncrypted(protocol);
+    }
+
+    public boolean usesSasl() {
+        return protocol == SecurityProtocol.SASL_SSL || protocol == SecurityProtocol.SASL_PLAINTEXT;
+    }
+
+    public boolean isSecured() {
+        return protocol != SecurityProtocol.PLAINTEXT;
+    }
+
+    /** Empty without SASL. */
+    public List<String> mechanisms() {
+        return usesSasl()
+                ? ValueRule.split(value(null, "sasl.enabled.mechanisms").toUpperCase(Locale.ROOT)).stream()
+                        .distinct()
+                        .toList()
+                : List.of();
+    }
+
+    public int frameBytesMax() {
+        return Integer.parseInt(value(null, "sasl.server.max.receive.size"));
+    }
+
+    public long reauthMs(String mechanism) {
+        return Long.parseLong(value(mechanism, "connections.max.reauth.ms"));
+    }
+
+    public Map<String, String> tls() {
+        return values(null, "ssl.");
+    }
+
+    public Map<String, String> sasl(String mechanism) {
+        return values(mechanism, "sasl.");
+    }
+
+    /** Kafka applies an unprefixed ssl.client.auth to SSL listeners only, and existing clients rely on that. */
+    boolean ignoresClientAuth() {
+        return protocol == SecurityProtocol.SASL_SSL
+                && file.apply(new ListenerKey.Name(name, null, ServerTls.CLIENT_AUTH).toString()) == null;
+    }
+
+    private Map<String, String> values(String mechanism, String prefix) {
+        Map<String, String> values = new HashMap<>();
+        ListenerKey.ALL.stream()
+                .map(ListenerKey::key)
+                .filter(key -> key.startsWith(prefix))
+                .forEach(key -> values.put(key, value(mechanism, key)));
+        values.values().removeIf(String::isEmpty);
+        return values;
+    }
+
+    /** Empty if the key has neither a value nor a default. */
+    String value(String mechanism, String key) {
+        if (key.equals(ServerTls.CLIENT_AUTH) && ignoresClientAuth()) {
+            return "none";
+        }
+        ListenerKey.Name general = new ListenerKey.Name(null, null, key);
+        return Stream.of(new ListenerKey.Name(name, mechanism, key), new ListenerKey.Name(name, null, key), general)
+                .map(each -> file.apply(each.toString()))
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElseGet(() -> general.definition().orElseThrow().defaultValue());
+    }
+}

@@ -1,0 +1,97 @@
+package io.kagami.broker.config;
+
+import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.core.security.Authorizer;
+import io.kagami.protocol.config.ConfigText;
+import io.kagami.protocol.security.SecurityKeys;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The settings that secure the broker itself. None of them changes while it runs. */
+public record SecurityConfig(
+        List<ListenerSecurityConfig> listeners,
+        Optional<Authorizer> authorizer,
+        int failedLoginDelayMs,
+        Path auditLog) {
+    private static final String STANDARD_AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+    private static final String ZOOKEEPER_AUTHORIZER = "kafka.security.authorizer.AclAuthorizer";
+
+    public static SecurityConfig of(BrokerConfig config) {
+        UnaryOperator<String> file =
+                key -> config.shown().containsKey(key) ? config.shown().get(key).inFile() : null;
+        Function<BrokerKey, String> text = key -> Objects.requireNonNullElse(file.apply(key.key()), key.defaultValue());
+        String auditLog = text.apply(BrokerKey.AUDIT_LOG);
+        return new SecurityConfig(
+                config.listeners().stream()
+                        .map(listener -> new ListenerSecurityConfig(
+                                listener.name(),
+                                ListenerSecurityConfig.protocolOf(listener.name(), text.apply(BrokerKey.SECURITY_MAP))
+                                        .orElseThrow(),
+                                file))
+                        .toList(),
+                text.apply(BrokerKey.AUTHORIZER).isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(new Authorizer(
+                                superUsers(text.apply(BrokerKey.SUPER_USERS)),
+                                Boolean.parseBoolean(text.apply(BrokerKey.ALLOW_IF_NO_ACL)))),
+                Integer.parseInt(text.apply(BrokerKey.FAILED_LOGIN_DELAY)),
+                auditLog.isEmpty() ? config.metadataDir().resolve("audit.log") : Path.of(auditLog));
+    }
+
+    private static Set<String> superUsers(String list) {
+        return Stream.of(list.split(";"))
+                .map(String::strip)
+                .filter(user -> !user.isEmpty())
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** Why a value in the server file would not secure the broker as it appears to. */
+    static Optional<String> refusal(BrokerKey key, String value, Map<String, String> file) {
+        boolean authorizer = !file.getOrDefault(BrokerKey.AUTHORIZER.key(), "").isEmpty();
+        if (key == BrokerKey.AUTHORIZER
+                && authorizer
+                && !value.equals(STANDARD_AUTHORIZER)
+                && !value.equals(ZOOKEEPER_AUTHORIZER)) {
+            return Optional.of("must be " + STANDARD_AUTHORIZER + "; Kagami runs no authorizer plug-ins");
+        }
+        if (key == BrokerKey.ALLOW_IF_NO_ACL && !authorizer && value.equalsIgnoreCase("false")) {
+            return Optional.of(
+                    "has no effect without an authorizer, and ignoring it would weaken security: set authorizer.class.name="
+                            + STANDARD_AUTHORIZER);
+        }
+        if (key == BrokerKey.SUPER_USERS
+                && authorizer
+                && superUsers(value).stream()
+                        .anyMatch(user -> !user.startsWith("User:") || user.matches(".*[, ]User:.*"))) {
+            return Optional.of("must list principals separated by semicolons, such as User:admin;User:ops");
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Why a dynamic broker config is refused: it would be stored without securing the listener.
+     * Setting a store to its current path, which makes Kafka reload it, is accepted.
+     */
+    Optional<String> dynamicRefusal(String key, String value) {
+        ListenerKey.Name name = ListenerKey.Name.parse(key);
+        return listeners.stream()
+                .filter(listener -> listener.isSecured()
+                        && name.isTlsOrSasl()
+                        && (name.listener() == null || listener.name().equalsIgnoreCase(name.listener())))
+                .filter(listener -> name.definition().isEmpty()
+                        || SecurityKeys.isSecret(name.key(), value)
+                        || !listener.value(name.mechanism(), name.key()).equals(value))
+                .findFirst()
+                .map(
+                        listener -> ConfigText.key(key)
+                                + " cannot be changed dynamically; set it in the server file and restart. To renew a certificate, replace its file, which is reloaded automatically");
+    }
+}

@@ -1,0 +1,78 @@
+package io.kagami.broker.net;
+
+import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
+import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
+import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsResponse;
+import io.kagami.protocol.MirrorMessages.ReadMirrorStatesResponse;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.PrivateMessage;
+import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.Request;
+import java.util.Collections;
+import java.util.List;
+import org.apache.kafka.common.message.CreateAclsRequestData;
+import org.apache.kafka.common.message.CreateAclsResponseData;
+import org.apache.kafka.common.message.CreateAclsResponseData.AclCreationResult;
+import org.apache.kafka.common.message.DeleteAclsRequestData;
+import org.apache.kafka.common.message.DeleteAclsResponseData;
+import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterResult;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.MessageUtil;
+import org.apache.kafka.common.requests.AbstractRequest;
+
+/** Builds the response in which a whole request fails with one error. */
+public final class ErrorResponses {
+    private ErrorResponses() {}
+
+    /** Not for Produce, whose records it would copy. */
+    public static ApiMessage of(Request request, Errors error, String message) {
+        short code = error.code();
+        ApiMessage body = request.body();
+        if (body instanceof PrivateMessage mirror) {
+            return PrivateMessages.response(mirror.api(), ofMirror(mirror.api(), code, message));
+        }
+        // Kafka's request classes reject the resource type of mirrors.
+        if (body instanceof DescribeAclsRequestData) {
+            return new DescribeAclsResponseData().setErrorCode(code).setErrorMessage(message);
+        }
+        if (body instanceof CreateAclsRequestData create) {
+            return new CreateAclsResponseData()
+                    .setResults(Collections.nCopies(
+                            create.creations().size(),
+                            new AclCreationResult().setErrorCode(code).setErrorMessage(message)));
+        }
+        if (body instanceof DeleteAclsRequestData delete) {
+            return new DeleteAclsResponseData()
+                    .setFilterResults(Collections.nCopies(
+                            delete.filters().size(),
+                            new DeleteAclsFilterResult().setErrorCode(code).setErrorMessage(message)));
+        }
+        return AbstractRequest.parseRequest(
+                        ApiKeys.forId(request.api().key()),
+                        request.version(),
+                        MessageUtil.toByteBufferAccessor(body, request.version()))
+                .request
+                .getErrorResponse(0, error.exception(message))
+                .data();
+    }
+
+    private static Body ofMirror(PrivateApi api, short code, String message) {
+        return switch (api) {
+            case LIST_CLUSTER_MIRRORS -> new ListClusterMirrorsResponse(code, message, List.of());
+            case DESCRIBE_CLUSTER_MIRRORS -> new DescribeClusterMirrorsResponse(code, message, List.of());
+            case READ_MIRROR_LEDGER -> new ReadMirrorLedgerResponse(code, message, List.of(), -1);
+            case READ_MIRROR_STATES -> new ReadMirrorStatesResponse(code, message, List.of());
+            case READ_MIRROR_OFFSETS -> new ReadMirrorOffsetsResponse(code, message, List.of());
+            case WRITE_MIRROR_STATES, BUMP_LEADER_EPOCHS -> new PartitionEpochsResponse(code, message, List.of());
+            default -> new MirrorResponse(code, message, List.of(), List.of());
+        };
+    }
+}

@@ -1,0 +1,25 @@
+package io.kagami.broker.api.guard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kagami.protocol.Api;
+import io.kagami.protocol.ApiTable;
+import java.util.List;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Test;
+
+class GuardedApisTest {
+    @Test
+    void everyApiDeclaresACheck() {
+        assertThat(GuardedApis.guardsOf(ApiTable.SUPPORTED)).hasSameSizeAs(ApiTable.SUPPORTED);
+    }
+
+    @Test
+    void aNewApiWithoutACheckIsAnError() {
+        Api added =
+                new Api(ApiKeys.SHARE_FETCH.id, "ShareFetch", (short) 1, (short) 1, (short) 1, Api.Visibility.PUBLIC);
+        assertThatThrownBy(() -> GuardedApis.guardsOf(List.of(added)))
+                .hasMessage("ShareFetch declares no authorization check");
+    }
+}

@@ -1,0 +1,80 @@
+package io.kagami.mirror.source;
+
+import io.kagami.protocol.acl.AclFilter;
+import io.kagami.protocol.acl.AclMessages;
+import io.kagami.protocol.client.UnsupportedApi;
+import io.kagami.protocol.security.ScramCredentials;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.DescribeUserScramCredentialsResult;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Lists the ACLs and SCRAM users of the source. Both need DESCRIBE on its cluster. Used on the mirror's loop only. */
+public record SourceSecurity(SourceCluster source) {
+    public record Credential(String user, String mechanism) {}
+
+    /** Passes empty if the source has no authorizer. The cluster ID is checked first, so another cluster's ACLs are never taken. */
+    public void acls(Consumer<Optional<AclMessages.Listing>> ok, Consumer<Throwable> failed) {
+        source.metadata(
+                List.of(),
+                verified -> send(
+                        AclFilter.ANY.toDescribeRequest(),
+                        new DescribeAclsResponseData().setErrorCode(Errors.SECURITY_DISABLED.code()),
+                        DescribeAclsResponseData.class,
+                        response -> {
+                            Errors error = Errors.forCode(response.errorCode());
+                            switch (error) {
+                                case NONE -> ok.accept(Optional.of(AclMessages.listing(response)));
+                                case SECURITY_DISABLED -> ok.accept(Optional.empty());
+                                default -> failed.accept(error.exception());
+                            }
+                        },
+                        failed),
+                failed);
+    }
+
+    /** Fails with UnsupportedVersionException before Kafka 2.7, which cannot list them. */
+    public void credentials(Consumer<List<Credential>> ok, Consumer<Throwable> failed) {
+        send(
+                new DescribeUserScramCredentialsRequestData().setUsers(null),
+                new DescribeUserScramCredentialsResponseData().setErrorCode(Errors.UNSUPPORTED_VERSION.code()),
+                DescribeUserScramCredentialsResponseData.class,
+                response -> {
+                    if (response.errorCode() != 0) {
+                        failed.accept(Errors.forCode(response.errorCode()).exception());
+                        return;
+                    }
+                    List<Credential> credentials = new ArrayList<>();
+                    for (DescribeUserScramCredentialsResult user : response.results()) {
+                        user.credentialInfos().forEach(info -> ScramCredentials.mechanismName(info.mechanism())
+                                .ifPresent(mechanism -> credentials.add(new Credential(user.user(), mechanism))));
+                    }
+                    ok.accept(credentials);
+                },
+                failed);
+    }
+
+    private <R extends ApiMessage> void send(
+            ApiMessage request, R ifUnsupported, Class<R> type, Consumer<R> ok, Consumer<Throwable> failed) {
+        source.sendToAny(
+                request,
+                reply -> {
+                    try (reply) {
+                        ok.accept(type.cast(reply.body()));
+                    }
+                },
+                failure -> {
+                    if (failure instanceof UnsupportedApi) {
+                        ok.accept(ifUnsupported);
+                    } else {
+                        failed.accept(failure);
+                    }
+                });
+    }
+}

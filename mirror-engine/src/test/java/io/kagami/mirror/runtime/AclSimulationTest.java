@@ -1,0 +1,165 @@
+package io.kagami.mirror.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kagami.mirror.AclRules;
+import io.kagami.mirror.EngineOptions;
+import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StopRequest;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclMessages;
+import io.kagami.protocol.acl.AclResource;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.PatternType;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The ACL sync at its default interval. */
+class AclSimulationTest {
+    private static final long ROUND_MS = 65_000;
+    private static final Acl READER = acl("t0", "alice", AclPermissionType.ALLOW);
+    private static final Acl FENCE = acl("t0", "*", AclPermissionType.DENY);
+    private static final Acl WIDE = acl("*", "bob", AclPermissionType.ALLOW);
+
+    private final SimWorld world = new SimWorld(1);
+    private final Set<Acl> synced = world.broker.acls.synced;
+
+    private static Acl acl(String topic, String user, AclPermissionType permission) {
+        return new Acl(
+                AclResource.TOPIC, topic, PatternType.LITERAL, "User:" + user, "*", AclOperation.READ, permission);
+    }
+
+    private void onSource(Acl... acls) {
+        world.source.acls = new DescribeAclsResponseData().setResources(AclMessages.resources(List.of(acls)));
+    }
+
+    private void start(Acl... acls) {
+        onSource(acls);
+        world.source.create("t0", 1);
+        world.source.create("t1", 1);
+        world.startMirror();
+        world.executor.post(() -> world.mirror.configure(EngineOptions.DEFAULT));
+        world.run(10_000);
+    }
+
+    private TopicResult drain(String topic) {
+        return world.stop(new StopRequest(List.of(topic), List.of(), Set.of(Permit.DRAIN), 10_000), () -> {})
+                .topics()
+                .get(0);
+    }
+
+    private String report() {
+        return world.describe(false).syncs().stream()
+                .filter(sync -> sync.name().equals("acls"))
+                .toList()
+                .toString();
+    }
+
+    @Test
+    void aDrainTakesTheLatestAclsAndEndsTheSync() {
+        start(READER, acl("t0", "root", AclPermissionType.DENY));
+        assertThat(synced).containsExactly(READER);
+        onSource(WIDE);
+        assertThat(drain("all").errorCode()).isZero();
+        onSource();
+        world.run(ROUND_MS);
+        assertThat(synced).containsExactly(WIDE);
+    }
+
+    @Test
+    void aStoppedTopicTakesADenyOnlyWithAnAllowThatItRestricts() {
+        start(READER);
+        drain("t0");
+        onSource(FENCE);
+        world.run(ROUND_MS);
+        assertThat(synced).containsExactly(READER);
+        onSource(FENCE, WIDE);
+        world.run(ROUND_MS);
+        assertThat(synced).containsExactlyInAnyOrder(READER, FENCE, WIDE);
+    }
+
+    @Test
+    void aDenyStaysWhileAKeptAllowNeedsIt() {
+        Acl deny = acl("*", "alice", AclPermissionType.DENY);
+        start(READER, deny, WIDE);
+        drain("t0");
+        onSource();
+        world.run(ROUND_MS);
+        assertThat(synced).containsExactlyInAnyOrder(READER, deny);
+        assertThat(report()).contains("deleted on the source are kept");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"CLUSTER_AUTHORIZATION_FAILED,FAILED", "UNKNOWN_SERVER_ERROR,FAILED", "SECURITY_DISABLED,NOT_APPLICABLE"
+    })
+    void aFailedListingDeletesNothing(Errors error, String state) {
+        start(READER);
+        world.source.acls = new DescribeAclsResponseData().setErrorCode(error.code());
+        world.run(ROUND_MS);
+        assertThat(report()).contains("state=" + state);
+        assertThat(drain("all").errorCode() != 0).isEqualTo(state.equals("FAILED"));
+        assertThat(synced).containsExactly(READER);
+    }
+
+    @Test
+    void aDestinationWithoutAnAuthorizerWarnsAndStillDrains() {
+        world.broker.acls.authorizer = false;
+        start(READER);
+        assertThat(report()).contains("differs: the source has ACLs, but the destination has no authorizer");
+        assertThat(drain("all").errorCode()).isZero();
+        assertThat(synced).isEmpty();
+    }
+
+    @Test
+    void unknownValuesAndExcludedDeniesAreReported() {
+        world.configs.put("acls.exclude", "*;*;*;DENY");
+        start(
+                READER,
+                FENCE,
+                new Acl(
+                        AclResource.TOPIC,
+                        "t1",
+                        PatternType.LITERAL,
+                        "User:a",
+                        "*",
+                        AclOperation.UNKNOWN,
+                        AclPermissionType.ALLOW));
+        assertThat(synced).containsExactly(READER);
+        assertThat(report()).contains("or permission: 1", "overlap synced ALLOWs: DENY User:* READ on TOPIC t0");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "*,true",
+        ".*,true",
+        "topic,true",
+        "GROUP,false",
+        "TOPIC;t.,true",
+        "TOPIC;t,false",
+        "GROUP || *;*;Read;ALLOW;User:a.*,true",
+        ";;WRITE,false",
+        "*;*;*;*;User:*,false",
+        "'',false"
+    })
+    void rulesSelectByField(String rules, boolean matches) {
+        assertThat(AclRules.parse(rules).matches(READER)).isEqualTo(matches);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"orders", "TOPIC,GROUP", "TOPIC;(", "*;*;*;*;alice", "*;*;*;*;*;host"})
+    void aMalformedRuleIsRefused(String rules) {
+        assertThatThrownBy(() -> MirrorConfig.parse(Map.of("bootstrap.servers", "a:1", "acls.include", rules)))
+                .hasMessageContaining("acls.include");
+    }
+}
