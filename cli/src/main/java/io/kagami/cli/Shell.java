@@ -59,6 +59,7 @@ public final class Shell implements Runnable {
                 .addSubcommand(new ConfigsCommand(screen, clusters))
                 .addSubcommand(new TopicsCommand(screen, clusters))
                 .addSubcommand(new GroupsCommand(screen, clusters))
+                .addSubcommand(new AclsCommand(screen, clusters))
                 .addSubcommand(new LedgerCommand(screen, clusters))
                 .addSubcommand(new StorageCommand())
                 .addSubcommand(new CommandLine(new SalvageCommand(screen))

@@ -13,7 +13,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "storage",
         mixinStandardHelpOptions = true,
-        subcommands = StorageCommand.Adopt.class,
+        subcommands = {StorageCommand.Adopt.class, StorageCommand.AddScram.class},
         description = "Manage the log directories of a stopped broker.",
         footer = {"  kagami storage adopt /var/lib/kafka --config kagami.properties"})
 final class StorageCommand implements Runnable {
@@ -85,6 +85,44 @@ final class StorageCommand implements Runnable {
                     spec.commandLine(),
                     "Run the import with the launcher: bin/kagami storage adopt ..."
                             + " ('storage' must be the first argument)");
+        }
+    }
+
+    @Command(
+            name = "add-scram",
+            mixinStandardHelpOptions = true,
+            sortOptions = false,
+            description =
+                    "Store a SCRAM credential while the broker is stopped, for the first admin or after a lost password.",
+            footer = {"  kagami storage add-scram --config kagami.properties --user admin"})
+    @SuppressWarnings("UnusedVariable") // the fields are there for the help text
+    static final class AddScram implements Runnable {
+        @Option(
+                names = "--config",
+                paramLabel = "FILE",
+                description = "Properties file of the broker.",
+                required = true)
+        private Path config;
+
+        @Option(names = "--user", paramLabel = "NAME", description = "User name.", required = true)
+        private String user;
+
+        @Option(names = "--mechanism", paramLabel = "NAME", description = "SCRAM-SHA-256 or SCRAM-SHA-512 (default).")
+        private String mechanism;
+
+        @Option(
+                names = "--password-file",
+                paramLabel = "FILE",
+                description = "File whose first line is the password (default: the terminal or standard input).")
+        private Path passwordFile;
+
+        @Spec
+        private CommandSpec spec;
+
+        @Override
+        public void run() {
+            throw new ParameterException(
+                    spec.commandLine(), "Run this command with the launcher: bin/kagami storage add-scram ...");
         }
     }
 }
