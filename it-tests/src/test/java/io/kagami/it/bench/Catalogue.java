@@ -28,12 +28,16 @@ final class Catalogue {
         rows.add(new ScaleRow(1_000, false));
         for (String codec : List.of("none", "lz4")) {
             for (String acks : List.of("all", "1")) {
-                rows.add(new ProduceRow(codec, acks, 16 * 1024));
-                rows.add(new ProduceRow(codec, acks, Pair.LARGE_BATCH));
+                rows.add(new ProduceRow(codec, acks, 16 * 1024, false));
+                rows.add(new ProduceRow(codec, acks, Pair.LARGE_BATCH, false));
             }
-            rows.add(new ConsumeRow(codec));
+            rows.add(new ConsumeRow(codec, false));
             rows.add(new RawFetchRow(codec));
         }
+        rows.add(new ProduceRow("none", "all", Pair.LARGE_BATCH, true));
+        rows.add(new ConsumeRow("none", true));
+        rows.add(new QuotaRow());
+        rows.add(new AclRow());
         rows.add(new PacedRow(PACED_RATE));
         rows.add(new PacedRow(FAST_RATE));
         rows.add(new ConnectionsRow());

@@ -14,7 +14,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
  * How fast Kafka's consumer reads a topic that lies in the page cache: from its beginning again and again, for some seconds, so that neither
  * compilation nor the first requests weigh in.
  */
-record ConsumeRow(String codec) implements Row {
+record ConsumeRow(String codec, boolean tls) implements Row {
     private static final int POLL_RECORDS = 5_000;
     private static final int PARTITION_BYTES = 1 << 20;
     private static final int FETCH_BYTES = 50 << 20;
@@ -23,7 +23,7 @@ record ConsumeRow(String codec) implements Row {
 
     @Override
     public String name() {
-        return "consume-" + codec;
+        return "consume-" + (tls ? "tls" : codec);
     }
 
     @Override
@@ -56,12 +56,12 @@ record ConsumeRow(String codec) implements Row {
         String topic = pair.filled(system, codec);
         Machine.settle();
         long total = lab.options().brokerRecords();
-        Map<String, Object> config = Map.of(
-                ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, pair.bootstrap(system),
+        Map<String, Object> config = pair.client(system, tls);
+        config.putAll(Map.of(
                 ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false,
                 ConsumerConfig.MAX_POLL_RECORDS_CONFIG, POLL_RECORDS,
                 ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, PARTITION_BYTES,
-                ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES);
+                ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES));
         List<TopicPartition> partitions = IntStream.range(0, Pair.PARTITIONS)
                 .mapToObj(p -> new TopicPartition(topic, p))
                 .toList();

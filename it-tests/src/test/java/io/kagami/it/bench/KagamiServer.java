@@ -49,20 +49,27 @@ final class KagamiServer implements AutoCloseable {
 
     /** @param heap null = the launcher's default */
     static KagamiServer start(Path dir, Options options, String label, String heap) throws IOException {
+        return start(dir, options, label, heap, Map.of());
+    }
+
+    /** A value for listeners in the extra configs is added to the plaintext listener. */
+    static KagamiServer start(Path dir, Options options, String label, String heap, Map<String, String> extra)
+            throws IOException {
         KagamiServer server = new KagamiServer(Directories.fresh(dir), options, label, heap);
-        server.writeConfig();
+        server.writeConfig(extra);
         server.spawn();
         server.awaitServing();
         return server;
     }
 
-    private void writeConfig() throws IOException {
+    private void writeConfig(Map<String, String> extra) throws IOException {
         Map<String, String> config = new LinkedHashMap<>();
         config.put("node.id", "1");
         config.put("listeners", "PLAINTEXT://127.0.0.1:" + port);
         config.put("log.dirs", dir.resolve("data").toString());
         config.put("metrics.listener", "");
         config.put("auto.create.topics.enable", "false");
+        extra.forEach((key, value) -> config.merge(key, value, (own, added) -> own + "," + added));
         Files.write(
                 dir.resolve("kagami.properties"),
                 config.entrySet().stream()

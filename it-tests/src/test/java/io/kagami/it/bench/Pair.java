@@ -3,6 +3,7 @@ package io.kagami.it.bench;
 import io.kagami.cli.demo.ForkedKafka;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,7 @@ final class Pair implements AutoCloseable {
     /** Topics that are kept for reading, and work that was done once. */
     private final Map<String, Boolean> filled = new LinkedHashMap<>();
 
+    private final Map<String, Map<String, String>> securedClients = new HashMap<>();
     private int topics;
 
     private Pair(Lab lab, KagamiServer kagami, ForkedKafka kafka) {
@@ -34,14 +36,29 @@ final class Pair implements AutoCloseable {
 
     static Pair start(Lab lab) throws Exception {
         Progress.say("starting a Kagami and an Apache Kafka " + Lab.KAFKA_VERSION);
-        KagamiServer kagami = KagamiServer.start(lab.dir("kagami-broker"), lab.options(), "broker");
+        SecuredListener kagamiTls = new SecuredListener(lab.dir("kagami-certificates"));
+        Map<String, String> kagamiConfig = kagamiTls.brokerConfig();
+        kagamiConfig.put("listeners", "SASL_SSL://" + kagamiTls.listener().address());
+        KagamiServer kagami = KagamiServer.start(
+                lab.dir("kagami-broker"), lab.options(), "broker", lab.options().heap(), kagamiConfig);
+        SecuredListener kafkaTls = new SecuredListener(lab.dir("kafka-certificates"));
+        Map<String, String> kafkaConfig = kafkaTls.brokerConfig();
+        kafkaConfig.putAll(Lab.everyBroker());
         ForkedKafka kafka = ForkedKafka.start(new ForkedKafka.Options(
-                Lab.KAFKA_VERSION, 1, Directories.fresh(lab.dir("kafka-broker")), Lab.everyBroker(), Lab.KAFKA_HEAP));
+                Lab.KAFKA_VERSION,
+                1,
+                Directories.fresh(lab.dir("kafka-broker")),
+                kafkaConfig,
+                Lab.KAFKA_HEAP,
+                new ForkedKafka.Extensions(List.of(kafkaTls.listener()), List.of(), List.of())));
         Pair pair = new Pair(lab, kagami, kafka);
         for (String system : List.of(Systems.KAGAMI, Systems.KAFKA)) {
+            SecuredListener tls = system.equals(Systems.KAGAMI) ? kagamiTls : kafkaTls;
+            tls.createUser(pair.bootstrap(system));
+            pair.securedClients.put(system, tls.clientConfig());
             String topic = pair.create(system);
             pair.produce(
-                    system,
+                    pair.client(system, false),
                     topic,
                     "none",
                     "all",
@@ -79,13 +96,15 @@ final class Pair implements AutoCloseable {
     }
 
     /** Seconds from the first send to the last answer; the producer is connected before. */
-    double produce(String system, String topic, String codec, String acks, int batchBytes, long records) {
+    double produce(Map<String, Object> client, String topic, String codec, String acks, int batchBytes, long records) {
         Map<String, Object> config = Map.of(
                 ProducerConfig.COMPRESSION_TYPE_CONFIG, codec,
                 ProducerConfig.ACKS_CONFIG, acks,
                 ProducerConfig.BATCH_SIZE_CONFIG, batchBytes,
                 ProducerConfig.LINGER_MS_CONFIG, 5);
-        try (KafkaProducer<byte[], byte[]> producer = Payloads.producer(bootstrap(system), config)) {
+        client.putAll(config);
+        try (KafkaProducer<byte[], byte[]> producer =
+                Payloads.producer((String) client.get("bootstrap.servers"), client)) {
             producer.partitionsFor(topic);
             long began = System.nanoTime();
             Payloads.send(producer, topic, PARTITIONS, records, lab.options().recordBytes());
@@ -98,7 +117,13 @@ final class Pair implements AutoCloseable {
         String topic = "filled-" + codec;
         if (filled.putIfAbsent(system + topic, true) == null) {
             create(system, topic);
-            produce(system, topic, codec, "1", LARGE_BATCH, lab.options().brokerRecords());
+            produce(
+                    client(system, false),
+                    topic,
+                    codec,
+                    "1",
+                    LARGE_BATCH,
+                    lab.options().brokerRecords());
         }
         return topic;
     }
@@ -113,5 +138,10 @@ final class Pair implements AutoCloseable {
         kagami.close();
         kafka.close();
         Directories.remove(lab.dir("kafka-broker"));
+    }
+
+    /** A new map with the connection settings for the plaintext or the SASL_SSL listener. */
+    Map<String, Object> client(String system, boolean tls) {
+        return new HashMap<>(tls ? securedClients.get(system) : Map.of("bootstrap.servers", bootstrap(system)));
     }
 }

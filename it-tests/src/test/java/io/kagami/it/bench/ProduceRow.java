@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Map;
 
 /** How fast a broker takes what Kafka's producer sends, and what it pays. */
-record ProduceRow(String codec, String acks, int batchBytes) implements Row {
+record ProduceRow(String codec, String acks, int batchBytes, boolean tls) implements Row {
     @Override
     public String name() {
-        return "produce-" + codec + "-" + acks + "-" + batchBytes / 1024 + "k";
+        return "produce-" + (tls ? "tls" : codec) + "-" + acks + "-" + batchBytes / 1024 + "k";
     }
 
     @Override
@@ -29,11 +29,16 @@ record ProduceRow(String codec, String acks, int batchBytes) implements Row {
     @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         Pair pair = lab.pair();
+        if (tls && pair.cold(name())) {
+            for (String each : systems()) {
+                measure(each, run, lab);
+            }
+        }
         String topic = pair.create(system);
         Machine.settle();
         long records = lab.options().brokerRecords();
         double cpu = ProcessUse.cpuSeconds(pair.pid(system));
-        double seconds = pair.produce(system, topic, codec, acks, batchBytes, records);
+        double seconds = pair.produce(pair.client(system, tls), topic, codec, acks, batchBytes, records);
         cpu = ProcessUse.cpuSeconds(pair.pid(system)) - cpu;
         Payloads.delete(pair.bootstrap(system), topic);
         return figures(records * lab.options().recordBytes(), records, seconds, cpu);

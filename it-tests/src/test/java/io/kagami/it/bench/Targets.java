@@ -144,6 +144,11 @@ final class Targets {
             all.add(times(
                     row + " CPU against follower", Side.AT_MOST, 0.7, 0.4, row, "log CPU s/GiB", Systems.FOLLOWER));
         }
+        for (String row : List.of("produce-tls-all-128k", "consume-tls")) {
+            all.add(times(row + " MB/s against kafka", Side.AT_LEAST, 1, 1.5, row, "MB/s", Systems.KAFKA));
+        }
+        all.add(plain("cost of 10,000 ACLs", Side.AT_MOST, 5, 5, " %", AclRow.NAME, "cost %"));
+        all.add(plain("deviation from a byte quota", Side.AT_MOST, 10, 10, " %", QuotaRow.NAME, "deviation %"));
         all.add(times(SASL_SSL + " MB/s against mm2", Side.AT_LEAST, 4, 8, SASL_SSL, "MB/s", Systems.MM2));
         all.add(times(
                 SASL_SSL + " CPU against mm2", Side.AT_MOST, 1.0 / 8, 1.0 / 8, SASL_SSL, "CPU s/GiB", Systems.MM2));
