@@ -1,16 +1,19 @@
 # librdkafka's Python binding does what StockClientsIT asks of every client: stock_confluent.py BOOTSTRAP TOPIC CODEC...
+import json
+import os
 import sys
 import time
 
 from confluent_kafka import Consumer, Producer, TopicPartition
 
 bootstrap, topic, codecs = sys.argv[1], sys.argv[2], sys.argv[3:]
+security = json.loads(os.environ.get("CLIENT_SECURITY", "{}"))
 PARTITIONS, PER_CODEC, PATIENCE = 3, 30, 60
 
 
 def consumer(**more):
     return Consumer({
-        "bootstrap.servers": bootstrap,
+        "bootstrap.servers": bootstrap, **security,
         "auto.offset.reset": "earliest",
         "enable.auto.commit": False,
         "heartbeat.interval.ms": 200,
@@ -44,7 +47,7 @@ for member in members:
     member.subscribe([topic])
 until(lambda: all(len(member.assignment()) == 1 for member in members), read)
 for codec in codecs:
-    producer = Producer({"bootstrap.servers": bootstrap, "compression.type": codec, "acks": "all"})
+    producer = Producer({"bootstrap.servers": bootstrap, **security, "compression.type": codec, "acks": "all"})
     for i in range(PER_CODEC):
         producer.produce(topic, key=f"key-{i}", value=f"{codec} {i}", partition=i % PARTITIONS, headers={"codec": codec})
     if producer.flush(PATIENCE):
@@ -67,7 +70,7 @@ for offset in (7, 2):
 
 group = topic + "-txn"
 member = consumer(group_id=group)
-transactional = Producer({"bootstrap.servers": bootstrap, "transactional.id": group})
+transactional = Producer({"bootstrap.servers": bootstrap, **security, "transactional.id": group})
 transactional.init_transactions(PATIENCE)
 for outcome, offset in (("committed", 5), ("aborted", 9)):
     transactional.begin_transaction()

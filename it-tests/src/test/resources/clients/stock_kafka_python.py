@@ -1,4 +1,6 @@
 # kafka-python does what StockClientsIT asks of every client, without transactions: stock_kafka_python.py BOOTSTRAP TOPIC CODEC...
+import json
+import os
 import sys
 import threading
 import time
@@ -6,12 +8,13 @@ import time
 from kafka import KafkaConsumer, KafkaProducer, TopicPartition
 
 bootstrap, topic, codecs = sys.argv[1], sys.argv[2], sys.argv[3:]
+security = json.loads(os.environ.get("CLIENT_SECURITY", "{}"))
 PARTITIONS, PER_CODEC, PATIENCE = 3, 30, 60
 
 
 def consumer(**more):
     return KafkaConsumer(
-        bootstrap_servers=bootstrap, auto_offset_reset="earliest", enable_auto_commit=False, heartbeat_interval_ms=200, **more)
+        bootstrap_servers=bootstrap, **security, auto_offset_reset="earliest", enable_auto_commit=False, heartbeat_interval_ms=200, **more)
 
 
 def until(condition, step):
@@ -61,7 +64,7 @@ for number in range(PARTITIONS):
     members[-1].start()
 until(lambda: list(owned.values()) == [1] * PARTITIONS, alive)
 for codec in codecs:
-    producer = KafkaProducer(bootstrap_servers=bootstrap, compression_type=None if codec == "none" else codec, acks="all", linger_ms=5)
+    producer = KafkaProducer(bootstrap_servers=bootstrap, **security, compression_type=None if codec == "none" else codec, acks="all", linger_ms=5)
     sent = [
         producer.send(topic, key=f"key-{i}".encode(), value=f"{codec} {i}".encode(), partition=i % PARTITIONS, headers=[("codec", codec.encode())])
         for i in range(PER_CODEC)

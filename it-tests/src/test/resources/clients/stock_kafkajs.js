@@ -5,7 +5,7 @@ const until = require('./until')
 const [bootstrap, topic, ...codecs] = process.argv.slice(2)
 const PARTITIONS = 3
 const PER_CODEC = 30
-const kafka = new Kafka({ clientId: 'stock', brokers: [bootstrap], logLevel: logLevel.ERROR })
+const kafka = new Kafka({ clientId: 'stock', brokers: [bootstrap], logLevel: logLevel.ERROR, ...JSON.parse(process.env.CLIENT_SECURITY ?? '{}') })
 
 const main = async () => {
   const seen = new Set()

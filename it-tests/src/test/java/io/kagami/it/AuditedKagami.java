@@ -41,7 +41,7 @@ final class AuditedKagami implements AutoCloseable {
     }
 
     /** The distribution's logging configuration with every logger that is not OFF raised to TRACE. */
-    private static Path traceLogging(Path dir) throws IOException {
+    static Path traceLogging(Path dir) throws IOException {
         String shipped = Checkout.read(Checkout.distribution().resolve("conf/logback.xml"));
         return Files.writeString(
                 dir.resolve("logback.xml"), shipped.replaceAll("level=\"(INFO|WARN)\"", "level=\"TRACE\""));

@@ -42,4 +42,9 @@ record ClientProperties(Map<String, String> values) {
         }
         return file;
     }
+
+    /** For the constructors of Kafka's clients. */
+    Map<String, Object> configs() {
+        return new HashMap<>(values);
+    }
 }

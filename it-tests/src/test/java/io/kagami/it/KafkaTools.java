@@ -1,5 +1,7 @@
 package io.kagami.it;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kagami.cli.demo.KafkaJars;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -8,6 +10,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -101,5 +104,16 @@ final class KafkaTools implements AutoCloseable {
     @Override
     public void close() {
         process.destroyForcibly();
+    }
+
+    /** Writes an executable script that runs one of Kafka's tools. */
+    static void install(Path script, List<String> classPath, String mainClass) throws IOException {
+        Files.write(
+                script,
+                List.of(
+                        "#!/bin/sh",
+                        "exec '%s/bin/java' -XX:TieredStopAtLevel=1 -cp '%s' %s \"$@\""
+                                .formatted(System.getProperty("java.home"), String.join(":", classPath), mainClass)));
+        assertThat(script.toFile().setExecutable(true)).isTrue();
     }
 }

@@ -345,4 +345,9 @@ final class KagamiProcess implements AutoCloseable {
         all.addAll(List.of(args));
         return Cli.run(Checkout.distribution().resolve("bin/kagami").toString(), all);
     }
+
+    /** Takes effect at the next start. */
+    void configure(String key, String value) {
+        config.put(key, value);
+    }
 }

@@ -19,6 +19,8 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.NettyClusterClient;
+import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.security.SecurityPolicy;
 import io.netty.channel.EventLoopGroup;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,8 +45,18 @@ final class Operator implements AutoCloseable {
     }
 
     Operator(String bootstrap) {
+        this(ClientProperties.of("bootstrap.servers", bootstrap));
+    }
+
+    Operator(ClientProperties client) {
         ClientOptions options = new ClientOptions(
-                List.of(bootstrap), "operator", Duration.ofSeconds(60), Duration.ofSeconds(10), -1, 64 << 20);
+                        List.of(client.address()),
+                        "operator",
+                        Duration.ofSeconds(60),
+                        Duration.ofSeconds(10),
+                        -1,
+                        64 << 20)
+                .withSecurity(ClientSecurity.of(client.values(), SecurityPolicy.local()));
         wire = new Wire(new NettyClusterClient(options, GROUP), options, null);
     }
 

@@ -241,4 +241,9 @@ final class SecuredKafka implements AutoCloseable {
             kafka.close();
         }
     }
+
+    /** Sets broker configs. Call it before {@link #start}. */
+    void configure(Map<String, String> configs) {
+        props.putAll(configs);
+    }
 }

@@ -60,7 +60,7 @@ class SecuredSourceGuideIT {
         follow(1, first);
         follow(2, first);
         assertThat(follow(3, first)).contains(TOPICS);
-        assertThat(follow(4, first)).contains(TOPICS).doesNotContain("ACL");
+        assertThat(follow(4, first)).contains(TOPICS).doesNotContain("missing ACL");
         assertIdentical();
 
         ConfigResource orders = new ConfigResource(ConfigResource.Type.TOPIC, "orders");
@@ -129,12 +129,6 @@ class SecuredSourceGuideIT {
     }
 
     private void installKafkaTool(String name, String mainClass) throws IOException {
-        String command = "exec '%s/bin/java' -XX:TieredStopAtLevel=1 -cp '%s' %s \"$@\""
-                .formatted(
-                        System.getProperty("java.home"),
-                        String.join(":", source.process().classPath()),
-                        mainClass);
-        Path script = Files.write(dir.resolve(name), List.of("#!/bin/sh", command));
-        assertThat(script.toFile().setExecutable(true)).isTrue();
+        KafkaTools.install(dir.resolve(name), source.process().classPath(), mainClass);
     }
 }

@@ -3,6 +3,8 @@ package io.kagami.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.demo.KafkaJars;
+import io.kagami.it.security.Canary;
+import io.kagami.protocol.JsonText;
 import java.io.File;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
@@ -14,9 +16,10 @@ import java.util.TreeMap;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,18 +55,16 @@ class StockClientsIT {
     /** A record as {@link Reading#line} writes it down: headers, key, value. */
     private static final Pattern RECORD = Pattern.compile("\\d+ \\d+ \\w+ \\d+ \\[(.*?)\\] (\\S+) (.*)");
 
+    @AutoClose
+    private static SecuredKagami secured;
+
     private static KagamiProcess kagami;
 
     @BeforeAll
-    static void start() {
-        kagami = KagamiProcess.start("stock-clients");
-    }
-
-    @AfterAll
-    static void stop() {
-        if (kagami != null) {
-            kagami.close();
-        }
+    static void start() throws Exception {
+        secured = new SecuredKagami("stock-clients").scramListener();
+        secured.start();
+        kagami = secured.process();
     }
 
     @ParameterizedTest
@@ -137,6 +138,84 @@ class StockClientsIT {
         works("kafkajs", List.of("none", "gzip"), node("kafkajs", "stock_kafkajs.js"));
         committed("kafkajs");
         transacted("kafkajs");
+    }
+
+    @Test
+    void kcatOverSaslSsl() throws Exception {
+        require("kcat", Cli.works("kcat", "-V"));
+        Path file = Files.write(
+                TestDirs.fresh("kcat-config").resolve("kcat.conf"),
+                librdkafkaSecurity().entrySet().stream().map(Object::toString).toList());
+        worksSecured("kcat", Map.of(), List.of("KCAT_CONFIG=" + file, "bash", script("stock_kcat.sh")));
+    }
+
+    @Test
+    void confluentsPythonClientOverSaslSsl() throws Exception {
+        require("python3-confluent-kafka", Cli.works(PYTHON, "-c", "import confluent_kafka"));
+        transacted(
+                worksSecured("confluent-python", librdkafkaSecurity(), List.of(PYTHON, script("stock_confluent.py"))));
+    }
+
+    /** This client uses SaslHandshake version 0 with bare tokens. */
+    @Test
+    void kafkaPythonOverSaslSsl() throws Exception {
+        require("python3-kafka", Cli.works(PYTHON, "-c", "import kafka"));
+        worksSecured(
+                "kafka-python",
+                Map.of(
+                        "security_protocol",
+                        "SASL_SSL",
+                        "ssl_cafile",
+                        caFile(),
+                        "sasl_mechanism",
+                        "SCRAM-SHA-512",
+                        "sasl_plain_username",
+                        "app",
+                        "sasl_plain_password",
+                        Canary.password("app")),
+                List.of(PYTHON, script("stock_kafka_python.py")));
+    }
+
+    @Test
+    void kafkajsOverSaslSsl() throws Exception {
+        Map<String, Object> security = Map.of(
+                "ssl",
+                Map.of("ca", secured.ca().root().certificatePem()),
+                "sasl",
+                Map.of("mechanism", "scram-sha-512", "username", "app", "password", Canary.password("app")));
+        transacted(worksSecured("kafkajs", security, node("kafkajs", "stock_kafkajs.js")));
+    }
+
+    private static String caFile() throws Exception {
+        return secured.ca().root().trustStore("PEM").get("ssl.truststore.location");
+    }
+
+    private static Map<String, String> librdkafkaSecurity() throws Exception {
+        return Map.of(
+                "security.protocol",
+                "SASL_SSL",
+                "ssl.ca.location",
+                caFile(),
+                "sasl.mechanism",
+                "SCRAM-SHA-512",
+                "sasl.username",
+                "app",
+                "sasl.password",
+                Canary.password("app"));
+    }
+
+    /** Returns the name of the topic and group. */
+    private static String worksSecured(String client, Map<String, ?> security, List<String> command) throws Exception {
+        String name = "secured-" + client;
+        secured.allowAll("app", name);
+        works(
+                name,
+                List.of("none", "gzip"),
+                Stream.concat(Stream.of("env", "CLIENT_SECURITY=" + JsonText.write(security)), command.stream())
+                        .toList(),
+                secured.scramClient("app").address());
+        committed(name);
+        return name;
     }
 
     @Test
@@ -263,10 +342,14 @@ class StockClientsIT {
     }
 
     private static void works(String client, List<String> codecs, List<String> command) {
+        works(client, codecs, command, kagami.bootstrap());
+    }
+
+    private static void works(String client, List<String> codecs, List<String> command, String bootstrap) {
         create(client, PARTITIONS);
         create(client + "-txn", 1);
         List<String> all = new ArrayList<>(command);
-        all.add(kagami.bootstrap());
+        all.add(bootstrap);
         all.add(client);
         all.addAll(codecs);
         run(all);

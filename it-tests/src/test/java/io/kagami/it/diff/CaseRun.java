@@ -35,6 +35,8 @@ final class CaseRun {
             ApiKeys.DESCRIBE_GROUPS,
             ApiKeys.LIST_GROUPS,
             ApiKeys.DESCRIBE_ACLS,
+            ApiKeys.DESCRIBE_CLIENT_QUOTAS,
+            ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
             ApiKeys.DESCRIBE_CONFIGS,
             ApiKeys.DESCRIBE_LOG_DIRS,
             ApiKeys.LIST_PARTITION_REASSIGNMENTS,

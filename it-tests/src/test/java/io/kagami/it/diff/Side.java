@@ -16,6 +16,8 @@ import org.apache.kafka.common.protocol.Errors;
 /** One of the two brokers as one run of a case sees it: its connections, and what it has answered so far. One thread at a time. */
 final class Side implements AutoCloseable {
     private static final String MAIN = "";
+    /** After {@link #as}, the steps of this name are sent by that user. */
+    static final String USER_STEP = "user";
 
     /** What names have of the run that made them, see {@link RandomSequences}. */
     private static final Pattern RUN = Pattern.compile("r\\d{9,}r");
@@ -31,6 +33,9 @@ final class Side implements AutoCloseable {
     private final String run;
     private final Map<String, Wire> wires = new HashMap<>();
     private final Map<String, Object> answers = new HashMap<>();
+    private int saslPort;
+    private String user;
+    private Object userResponse;
 
     /** @param run stands for the percent sign in every text of the case */
     Side(int port, Map<String, String> words, String run) {
@@ -40,7 +45,8 @@ final class Side implements AutoCloseable {
     }
 
     void send(Step step, int number) {
-        String connection = step.kind() == Step.Kind.BEGIN || step.kind() == Step.Kind.MAY_WAIT ? step.name() : MAIN;
+        String connection =
+                step.kind() == Step.Kind.BEGIN || step.kind() == Step.Kind.MAY_WAIT ? step.name() : sender(step);
         try {
             Wire wire = wire(connection);
             if (step.kind() == Step.Kind.BYTES) {
@@ -61,10 +67,13 @@ final class Side implements AutoCloseable {
                 switch (step.kind()) {
                     case WAIT -> step.body().toString();
                     case MAY_WAIT -> step.name();
-                    default -> MAIN;
+                    default -> sender(step);
                 };
         try {
             Object answer = own(wire(connection).receive());
+            if (connection.equals(USER_STEP)) {
+                userResponse = answer;
+            }
             if (answer.equals(Wire.CLOSED)) {
                 wires.remove(connection).close();
             }
@@ -147,7 +156,11 @@ final class Side implements AutoCloseable {
     private Wire wire(String connection) throws IOException {
         Wire wire = wires.get(connection);
         if (wire == null) {
-            wire = new Wire(port);
+            boolean asUser = user != null && connection.equals(USER_STEP);
+            wire = new Wire(asUser ? saslPort : port);
+            if (asUser) {
+                wire.logIn(user);
+            }
             wires.put(connection, wire);
         }
         return wire;
@@ -201,5 +214,20 @@ final class Side implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    Side as(String name, int listenerPort) {
+        user = name;
+        saslPort = listenerPort;
+        return this;
+    }
+
+    private String sender(Step step) {
+        return user != null && USER_STEP.equals(step.name()) ? USER_STEP : MAIN;
+    }
+
+    /** The last response that the user received. */
+    Object userResponse() {
+        return userResponse;
     }
 }

@@ -1,5 +1,7 @@
 package io.kagami.it.diff;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
@@ -11,10 +13,13 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
+import java.util.Map;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -126,5 +131,19 @@ final class Wire implements AutoCloseable {
     @Override
     public void close() throws IOException {
         socket.close();
+    }
+
+    /** Logs in with SASL/PLAIN. The password is the user name. */
+    void logIn(String user) throws IOException {
+        send(ApiKeys.SASL_HANDSHAKE, (short) 1, new SaslHandshakeRequestData().setMechanism("PLAIN"));
+        receive();
+        send(
+                ApiKeys.SASL_AUTHENTICATE,
+                (short) 1,
+                new SaslAuthenticateRequestData().setAuthBytes(("\0" + user + "\0" + user).getBytes(UTF_8)));
+        Object response = receive();
+        if (!(response instanceof Map<?, ?> fields && fields.get("errorCode").equals(0L))) {
+            throw new IOException(user + " cannot log in: " + response);
+        }
     }
 }
