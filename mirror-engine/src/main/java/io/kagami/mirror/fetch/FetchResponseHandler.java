@@ -133,6 +133,12 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             fetchers.leaderError(part, false);
             return;
         }
+        if (part.isWriting() && !part.tail().startedOn(from.connection())) {
+            // The tail check must see the appends of the previous connection. The partition is reattached when they
+            // finish.
+            fetchers.detach(part);
+            return;
+        }
         Position at = local.get();
         if (compaction.holdsBack(part, at, from.previousResponseAtMs())) {
             return;
@@ -253,6 +259,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             if (connection != null
                     && part.assignment().responded()
                     && at.isPresent()
+                    && !part.isWriting()
                     && !part.tail().startedOn(connection)) {
                 long generation = part.generation();
                 tails.of(part, connection, at.get()).whenComplete((passed, why) -> {

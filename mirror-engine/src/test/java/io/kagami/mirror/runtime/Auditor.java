@@ -219,7 +219,7 @@ final class Auditor {
     }
 
     /** @param to nothing at or above it remains */
-    void cutting(MirrorPartition id, SimLog log, long to) {
+    void cutting(MirrorPartition id, SimLog log, long to, long submittedAtMs) {
         long from = Math.max(to, log.start);
         long end = log.end;
         PartitionState state = broker.states.get(id);
@@ -228,7 +228,7 @@ final class Auditor {
         require(Promise.STATES, cuts, id + " is cut in state " + state);
         require(
                 Promise.BYTES,
-                !source.impostor || sim.nowMs() - source.impostorSinceMs < 1000,
+                !source.impostor || submittedAtMs - source.impostorSinceMs < 1000,
                 id + " is cut as another cluster says");
         SimSource.SimTopic now = source.topics.get(id.topic());
         require(
@@ -265,8 +265,8 @@ final class Auditor {
     }
 
     /** The log is emptied and goes on elsewhere; what lies between is lost. */
-    void restarting(MirrorPartition id, SimLog log, long offset) {
-        cutting(id, log, log.start);
+    void restarting(MirrorPartition id, SimLog log, long offset, long submittedAtMs) {
+        cutting(id, log, log.start, submittedAtMs);
         Map<Long, Batch> skipped = log.end < offset ? missing(id, log.end, offset) : Map.of();
         skipped.values()
                 .forEach(batch -> require(

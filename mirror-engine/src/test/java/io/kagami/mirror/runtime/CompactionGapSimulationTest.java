@@ -68,7 +68,8 @@ class CompactionGapSimulationTest {
         assertGaps(1);
         LedgerEntry gap = world.ledger.entries.values().iterator().next();
         assertThat(gap.firstOffset()).isEqualTo(end);
-        assertThat(gap.lastOffset()).isEqualTo(log.end - 1);
+        // The high watermark of a response may not include the newest batch.
+        assertThat(gap.lastOffset() + 1).isIn(log.end, log.history.lastKey());
         // it stays known over a restart, and is not written again
         world.crash();
         write(5);

@@ -326,10 +326,11 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
 
     @Override
     public CompletionStage<Position> truncateTo(MirrorPartition partition, long endOffset) {
+        long submittedAtMs = sim.nowMs();
         return onLoop(partition, () -> {
             SimLog log = logs.get(partition);
             if (endOffset < log.end) {
-                auditor.cutting(partition, log, endOffset);
+                auditor.cutting(partition, log, endOffset, submittedAtMs);
                 log.cutTo(endOffset);
                 log.cuts++;
                 auditor.cut(partition, log);
@@ -378,9 +379,10 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
 
     @Override
     public CompletionStage<Position> restartAt(MirrorPartition partition, long offset) {
+        long submittedAtMs = sim.nowMs();
         return onLoop(partition, () -> {
             SimLog log = logs.get(partition);
-            auditor.restarting(partition, log, offset);
+            auditor.restarting(partition, log, offset, submittedAtMs);
             log.restartAt(offset);
             restarts++;
             auditor.cut(partition, log);

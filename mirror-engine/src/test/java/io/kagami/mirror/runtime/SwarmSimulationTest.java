@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whatever happens, and in whatever order, each promise of {@link Auditor.Promise} holds after every event, and all is copied in the end. */
 class SwarmSimulationTest {
@@ -42,5 +44,11 @@ class SwarmSimulationTest {
     @Test
     void aSourceLogThatEndsInAHoleDoesNotStallAlignment() {
         assertThat(Swarm.run(16960).broker.appends).isPositive();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {4045, 8077})
+    void aTailCheckWaitsForTheBlockedAppendsOfThePreviousConnection(long seed) {
+        assertThat(Swarm.run(seed).broker.appends).isPositive();
     }
 }
