@@ -2,6 +2,7 @@ package io.kagami.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.it.security.Jaas;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import java.util.zip.ZipInputStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.junit.jupiter.api.Test;
 
 /** Opens data directories of each format version. The README beside the fixtures describes their content. */
@@ -27,6 +29,12 @@ class FormatVersionsIT {
         // The fixtures age, and their committed offsets must not expire.
         KagamiProcess kagami = KagamiProcess.stopped(
                 "format-" + version + "-" + fixture, Map.of("offsets.retention.minutes", "2147483647"));
+        unzip(version, fixture, kagami);
+        kagami.start();
+        return kagami;
+    }
+
+    private static void unzip(int version, String fixture, KagamiProcess kagami) throws IOException {
         try (ZipInputStream zip = new ZipInputStream(
                 FormatVersionsIT.class.getResourceAsStream("/format-" + version + "/" + fixture + ".zip"))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
@@ -37,8 +45,6 @@ class FormatVersionsIT {
                 }
             }
         }
-        kagami.start();
-        return kagami;
     }
 
     @Test
@@ -102,6 +108,31 @@ class FormatVersionsIT {
             assertThat(kagami.mirrors("--list").ok().out())
                     .contains("spaces", "quoted")
                     .doesNotContain("spaces-empty", "scheme");
+        }
+    }
+
+    @Test
+    void version3KeepsItsCredentialsAclsAndQuotas() throws Exception {
+        try (SecuredKagami kagami = new SecuredKagami("format-3").scramListener()) {
+            unzip(3, "secured", kagami.process());
+            kagami.start();
+            SecuredClients.write(
+                    kagami.client("SASL_SSL").sasl("SCRAM-SHA-512", Jaas.password(Jaas.SCRAM, "app", "dummy")),
+                    "orders",
+                    Fill.bytes("a"));
+            assertThat(Cli.kagami(
+                                    "acls",
+                                    "--list",
+                                    "--bootstrap-server",
+                                    kagami.process().bootstrap())
+                            .ok()
+                            .out())
+                    .contains("CLUSTER_MIRROR  prod");
+            assertThat(Fill.get(kagami.admin()
+                                    .describeClientQuotas(ClientQuotaFilter.all())
+                                    .entities())
+                            .values())
+                    .containsExactly(Map.of("producer_byte_rate", 1e6));
         }
     }
 
