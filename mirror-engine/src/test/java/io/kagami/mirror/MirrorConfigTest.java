@@ -101,7 +101,7 @@ class MirrorConfigTest {
 
     @Test
     void aKeyThatWouldHaveNoEffectIsRefusedAndNotKept() {
-        assertThatThrownBy(() -> with("acls.include", "*")).hasMessageContaining("acls.include is not supported yet");
+        assertThatThrownBy(() -> with("acls.includes", "*")).hasMessageContaining("did you mean acls.include");
     }
 
     @Test

@@ -74,7 +74,8 @@ final class SaslSession implements BiFunction<Request, Session, CompletionStage<
 
     @Override
     public CompletionStage<ApiMessage> apply(Request request, Session same) {
-        if (request.body() instanceof SaslHandshakeRequestData handshake) {
+        // As in Kafka, only a session that expires can re-authenticate.
+        if (request.body() instanceof SaslHandshakeRequestData handshake && (!loggedIn || lifetimeMs > 0)) {
             return handshake(handshake.mechanism(), request.version());
         }
         if (state == State.AUTHENTICATED) {

@@ -60,7 +60,9 @@ public record SecurityConfig(
                 && authorizer
                 && !value.equals(STANDARD_AUTHORIZER)
                 && !value.equals(ZOOKEEPER_AUTHORIZER)) {
-            return Optional.of("must be " + STANDARD_AUTHORIZER + "; Kagami runs no authorizer plug-ins");
+            return Optional.of(
+                    "is not supported, and ignoring it would weaken security: Kagami runs no authorizer plug-ins. Use "
+                            + STANDARD_AUTHORIZER);
         }
         if (key == BrokerKey.ALLOW_IF_NO_ACL && !authorizer && value.equalsIgnoreCase("false")) {
             return Optional.of(

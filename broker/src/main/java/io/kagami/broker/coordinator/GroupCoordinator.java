@@ -78,6 +78,7 @@ public final class GroupCoordinator implements AutoCloseable {
     private void onImage(ClusterImage before, ClusterImage after) {
         if (before.topics() != after.topics()
                 || before.groupConfigs() != after.groupConfigs()
+                || before.security().acls() != after.security().acls()
                 || before.brokerConfigs() != after.brokerConfigs()) {
             shards.open().forEach(ShardHost::imageChanged);
         }

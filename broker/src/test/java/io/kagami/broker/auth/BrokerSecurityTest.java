@@ -50,7 +50,7 @@ class BrokerSecurityTest {
     SASL_PLAINTEXT | node.id=1 | set sasl.enabled.mechanisms
     SASL_PLAINTEXT | sasl.enabled.mechanisms=SCRAM-SHA-1 | must be among
     SASL_PLAINTEXT | sasl.enabled.mechanisms=PLAIN | PLAIN has no users
-    SASL_PLAINTEXT | sasl.enabled.mechanisms=PLAIN & sasl.jaas.config=a.B required hunter2 | is malformed
+    SASL_PLAINTEXT | sasl.enabled.mechanisms=PLAIN & sasl.jaas.config=a.B required hunter2; | is malformed
     SASL_PLAINTEXT | sasl.enabled.mechanisms=OAUTHBEARER | unsigned tokens are not supported
     SASL_PLAINTEXT | listener.name.out.plain.sasl.server.callback.handler.class=a.B | run no plug-ins
     """)

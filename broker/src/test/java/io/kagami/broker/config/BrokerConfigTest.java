@@ -123,7 +123,7 @@ class BrokerConfigTest {
                 "listeners=PLAINTEXT://127.0.0.1:1,PLAINTEXT://127.0.0.1:2 | defined twice",
                 "listeners=PLAINTEXT://192.168.1.7:9092 | allow.plaintext=true",
                 "listeners=PLAINTEXT://:9092 | allow.plaintext=true",
-                "listeners=SSL://127.0.0.1:9092 | only PLAINTEXT is supported",
+                "listeners=TLS://127.0.0.1:9092 | has no known security protocol",
                 "listeners=INSIDE://127.0.0.1:9092 | listener.security.protocol.map",
                 "advertised.listeners=OTHER://example.org:9092 | listeners does not define OTHER",
                 "advertised.listeners=PLAINTEXT://0.0.0.0:9092 | clients cannot connect",

@@ -72,7 +72,8 @@ public final class FuzzTargets {
         if (input.length == 0) {
             return;
         }
-        short key = PrivateApi.values()[Byte.toUnsignedInt(input[0]) % PrivateApi.values().length].key();
+        List<PrivateApi> apis = List.of(PrivateApi.values());
+        short key = apis.get(Byte.toUnsignedInt(input[0]) % apis.size()).key();
         parse(request(key, (short) 0, Arrays.copyOfRange(input, 1, input.length)))
                 .ifPresent(request -> {
                     assertThat(parse(request(key, (short) 0, encode(request.body(), (short) 0)))

@@ -34,6 +34,7 @@ import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.junit.jupiter.api.AfterAll;
@@ -124,7 +125,7 @@ class NettyConnectionTest {
             assertThat(connection.version((short) 0)).hasValue(13);
             assertThat(connection.version(PrivateApi.CREATE_CLUSTER_MIRROR.key()))
                     .hasValue(0);
-            assertThat(connection.version((short) 50)).isEmpty();
+            assertThat(connection.version(ApiKeys.CREATE_DELEGATION_TOKEN.id)).isEmpty();
             try (Reply reply = connection.send(new ListGroupsRequestData(), 2).get(60, TimeUnit.SECONDS)) {
                 assertThat(reply.version()).isEqualTo((short) 2);
             }

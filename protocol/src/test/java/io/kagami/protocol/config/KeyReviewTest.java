@@ -42,7 +42,7 @@ class KeyReviewTest {
         "sasl.password, use sasl.jaas.config",
         "ssl.ca.location, use ssl.truststore.location",
         "ssl.engine.factory.class, weaken security",
-        "acls.include, is not supported yet",
+        "acl.filters, use acls.include",
         "A->B.topics, MirrorMaker 2 key; use topics.include",
         "A.bootstrap.servers, use bootstrap.servers",
         "source.cluster.bootstrap.servers, use bootstrap.servers",

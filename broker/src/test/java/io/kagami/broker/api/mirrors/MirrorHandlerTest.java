@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.broker.api.Admissions;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.net.Session;
 import io.kagami.mirror.MirrorConfig;
 import io.kagami.mirror.MirrorEngine;
 import io.kagami.mirror.MirrorSpec;
@@ -32,6 +33,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Request;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Collection;
@@ -131,7 +133,7 @@ class MirrorHandlerTest {
     private Body ask(PrivateApi api, Body body) {
         Request request = new Request(null, new RequestHeaderData(), PrivateMessages.request(api, body), null, 0);
         return ((PrivateMessage) handlers.get(api.key())
-                        .handle(request, null)
+                        .handle(request, new Session(new InetSocketAddress(0), "TEST"))
                         .toCompletableFuture()
                         .join())
                 .body();

@@ -281,6 +281,7 @@ class ClusterStateTest {
                 new ClusterRecord.DesiredSet("m", List.of("t", "u"), Desired.PAUSED, Set.of()),
                 new ClusterRecord.LeaderEpochsRaised(List.of(
                         new ClusterRecord.LeaderEpochRaised(A, 1, 2), new ClusterRecord.LeaderEpochRaised(B, 0, 7))),
+                new ClusterRecord.QuotasChanged(new QuotaEntity("u", null), changes),
                 new ClusterRecord.ProducerIdsAllocated(1000),
                 new ClusterRecord.ProducerIdsRaised(1L << 40));
         Set<Class<?>> kinds = new HashSet<>();
