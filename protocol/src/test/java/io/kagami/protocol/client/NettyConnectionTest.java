@@ -28,6 +28,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import org.apache.kafka.common.message.CreateDelegationTokenRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
@@ -133,9 +134,8 @@ class NettyConnectionTest {
                     .isInstanceOf(UnsupportedApi.class)
                     .hasMessage("4@127.0.0.1:" + broker.port()
                             + " serves Fetch 4 to 18, this client needs 4 to 18, at most 3");
-            assertThat(failure(connection.send(
-                            new org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData())))
-                    .hasMessageEndingWith("does not serve DescribeUserScramCredentials");
+            assertThat(failure(connection.send(new CreateDelegationTokenRequestData())))
+                    .hasMessageEndingWith("does not serve CreateDelegationToken");
         }
     }
 
