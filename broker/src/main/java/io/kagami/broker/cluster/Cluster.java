@@ -4,6 +4,7 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
+import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
@@ -37,7 +38,7 @@ public interface Cluster extends AutoCloseable {
     /** Called on the raft loop with the image before and after, for every applied change, and once at registration with an empty image before. */
     void listen(BiConsumer<ClusterImage, ClusterImage> listener);
 
-    /** A zero id asks for a fresh one; a null mirror makes an ordinary topic. */
+    /** Creates a topic with one replica. A zero id asks for a fresh one; a null mirror makes an ordinary topic. */
     CompletionStage<ClusterImage> createTopic(
             String name,
             Uuid id,
@@ -46,10 +47,29 @@ public interface Cluster extends AutoCloseable {
             String mirror,
             Uuid sourceTopicId);
 
+    /** Creates an ordinary topic with a new id. */
+    CompletionStage<ClusterImage> createTopic(
+            String name, int partitions, Map<String, String> configs, Placement placement);
+
+    /**
+     * Creates the topic of a coordinator with as many replicas as are wanted and possible; the controller adds the others when brokers join.
+     * Refused with COORDINATOR_NOT_AVAILABLE while the founders of a new cluster are still registering.
+     */
+    CompletionStage<ClusterImage> createInternalTopic(
+            String name, int partitions, Map<String, String> configs, int replicationFactor);
+
     CompletionStage<ClusterImage> deleteTopic(Uuid id);
 
     /** @param byMirror with the source's topic; else refused while the topic is mirrored */
     CompletionStage<ClusterImage> growTopic(Uuid id, List<Integer> addedLeaderEpochs, boolean byMirror);
+
+    /** Adds partitions for a client. */
+    CompletionStage<ClusterImage> growTopic(Uuid id, int added, Placement placement);
+
+    CompletionStage<ClusterImage> changeReplication(ReplicationChange change);
+
+    /** Completes with an image that has every change that was committed before the call. Costs one metadata record. */
+    CompletionStage<ClusterImage> barrier();
 
     /** Null values remove an override. */
     CompletionStage<ClusterImage> alterTopicConfigs(Uuid id, Map<String, String> changes);

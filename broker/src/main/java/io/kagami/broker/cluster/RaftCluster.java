@@ -25,6 +25,7 @@ import io.kagami.broker.core.cluster.ClusterRecord.TopicGrown;
 import io.kagami.broker.core.cluster.ClusterRecordCodec;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.Desired;
@@ -41,6 +42,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,10 +52,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -212,7 +216,36 @@ public final class RaftCluster implements Cluster {
         return proposePartitions(
                 name,
                 leaderEpochs.size(),
-                new TopicCreated(name, chosen, leaderEpochs, configs, mirror, sourceTopicId));
+                Placement.automatic(1),
+                replicas -> new TopicCreated(name, chosen, leaderEpochs, configs, mirror, sourceTopicId, replicas));
+    }
+
+    @Override
+    public CompletionStage<ClusterImage> createTopic(
+            String name, int partitions, Map<String, String> configs, Placement placement) {
+        List<Integer> epochs = Collections.nCopies(partitions, 0);
+        return proposePartitions(
+                name,
+                partitions,
+                placement,
+                replicas -> new TopicCreated(name, Uuid.randomUuid(), epochs, configs, null, Uuid.ZERO_UUID, replicas));
+    }
+
+    @Override
+    public CompletionStage<ClusterImage> createInternalTopic(
+            String name, int partitions, Map<String, String> configs, int replicationFactor) {
+        int possible = Math.max(1, image().brokers().all().size());
+        return createTopic(name, partitions, configs, Placement.automatic(Math.min(replicationFactor, possible)));
+    }
+
+    @Override
+    public CompletionStage<ClusterImage> changeReplication(ReplicationChange change) {
+        return propose(change);
+    }
+
+    @Override
+    public CompletionStage<ClusterImage> barrier() {
+        return raiseLeaderEpochs(List.of());
     }
 
     @Override
@@ -222,22 +255,38 @@ public final class RaftCluster implements Cluster {
 
     @Override
     public CompletionStage<ClusterImage> growTopic(Uuid id, List<Integer> addedLeaderEpochs, boolean byMirror) {
+        return growTopic(id, addedLeaderEpochs, byMirror, Placement.automatic(1));
+    }
+
+    @Override
+    public CompletionStage<ClusterImage> growTopic(Uuid id, int added, Placement placement) {
+        return growTopic(id, Collections.nCopies(added, 0), false, placement);
+    }
+
+    private CompletionStage<ClusterImage> growTopic(
+            Uuid id, List<Integer> epochs, boolean byMirror, Placement placement) {
         Optional<TopicImage> topic = machine.state().topic(id);
         int first = topic.map(TopicImage::partitions).orElse(0);
         return proposePartitions(
                 topic.map(TopicImage::name).orElse(""),
-                addedLeaderEpochs.size(),
-                new TopicGrown(id, first, addedLeaderEpochs, byMirror));
+                epochs.size(),
+                placement,
+                replicas -> new TopicGrown(id, first, epochs, byMirror, replicas));
     }
 
     /** For a moment one that has just been made may count twice, but none is left out. */
-    private CompletionStage<ClusterImage> proposePartitions(String topic, int added, ClusterRecord record) {
+    private CompletionStage<ClusterImage> proposePartitions(
+            String topic, int added, Placement placement, Function<List<List<Integer>>, ClusterRecord> record) {
+        ClusterState image = machine.state();
         long onTheirWay = partitionsOnTheirWay.addAndGet(added);
-        return PartitionRoom.forAll(machine.state(), topic, onTheirWay)
+        return placement
+                .check(image.brokers())
+                .or(() -> PartitionRoom.forAll(image, topic, onTheirWay))
                 .<CompletionStage<ClusterImage>>map(
                         refusal -> CompletableFuture.failedFuture(new Refused(refusal.errorCode(), refusal.message())))
-                .orElseGet(() -> propose(record))
-                .whenComplete((image, failure) -> partitionsOnTheirWay.addAndGet(-added));
+                .orElseGet(() -> propose(record.apply(placement.choose(
+                        image.brokers(), added, ThreadLocalRandom.current().nextInt()))))
+                .whenComplete((result, failure) -> partitionsOnTheirWay.addAndGet(-added));
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPartitions.Reset;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.Uuid;
@@ -17,6 +18,8 @@ import org.apache.kafka.common.Uuid;
  * One partition on its loop. Methods may be called from any thread; work queues on the loop in call order; stages complete there.
  */
 public interface Partition {
+    int NOT_LEADER = -1;
+
     /** Who may append. */
     enum Mode {
         WRITABLE,
@@ -57,8 +60,37 @@ public interface Partition {
     /** @throws io.kagami.log.StorageFault when the partition is OFFLINE because its log could not be opened */
     LogView view();
 
-    /** Exclusive; with one replica the log end. */
+    /** The end of the committed records, exclusive. With one replica it is the log end. */
     long highWatermark();
+
+    /** Every transaction that began below this offset has a committed marker. At most the high watermark. */
+    default long lastStableOffset() {
+        return view().lastStableOffset();
+    }
+
+    /**
+     * Identifies this broker's current, uninterrupted leadership of the partition; {@link #NOT_LEADER} on a follower. It changes only on the
+     * loop. State that was read from the log in one tenure is stale in any other.
+     */
+    default int tenure() {
+        return 0;
+    }
+
+    /** Whether the ISR is below its minimum. The high watermark then stands still, and writes that need it should be refused. */
+    default boolean underMinIsr() {
+        return false;
+    }
+
+    /**
+     * Completes, on any thread, when the high watermark has reached the offset; at once with one replica. After a failure the records may
+     * still be committed later. Fails with NotLeaderOrFollowerException when the tenure has ended, NotEnoughReplicasAfterAppendException when
+     * the ISR is below its minimum, KafkaStorageException, or TimeoutException.
+     *
+     * @param tenure as read before the append
+     */
+    default CompletionStage<Void> committed(int tenure, long endOffset, long timeoutMs) {
+        return CompletableFuture.completedFuture(null);
+    }
 
     /** Of a mirrored partition: how far its source reaches, exclusive. Any thread. */
     default void sourceEnd(long end) {}
@@ -86,7 +118,8 @@ public interface Partition {
 
     /**
      * Appends validated v2 batches of a client or coordinator. Fails with a Kafka ApiException (InvalidRequestException that names
-     * the mirror when MIRRORED, KafkaStorageException when OFFLINE). The buffer belongs to the loop until the stage completes.
+     * the mirror when MIRRORED, KafkaStorageException when OFFLINE, NotLeaderOrFollowerException on a follower). The buffer belongs to the loop
+     * until the stage completes, which is before the batches are {@link #committed}.
      */
     CompletionStage<Appended> append(ByteBuffer batches);
 

@@ -2,6 +2,7 @@ package io.kagami.broker.partition;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
+import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.log.LogDirectory;
@@ -52,7 +53,7 @@ public final class PartitionTable implements Partitions {
     private final Supplier<Map<String, String>> topicDefaults;
     private final CleaningGate cleaning = new CleaningGate();
     private volatile Tables tables = new Tables(Map.of(), Map.of());
-    private volatile ClusterImage image;
+    private volatile ClusterImage image = ClusterState.EMPTY;
     private volatile Phases phases = (topic, partition) -> null;
     private volatile Epochs epochs = raises -> CompletableFuture.failedFuture(new IllegalStateException("not started"));
     private boolean first = true;
@@ -76,6 +77,16 @@ public final class PartitionTable implements Partitions {
     @Override
     public Optional<Partition> get(String topic, int partition) {
         return Optional.ofNullable(tables.byName.get(new LogName(topic, partition)));
+    }
+
+    @Override
+    public Optional<Partition> replica(String topic, int partition) {
+        return Optional.ofNullable(tables.byName.get(new LogName(topic, partition)));
+    }
+
+    @Override
+    public ClusterImage image() {
+        return image;
     }
 
     @Override

@@ -1,18 +1,44 @@
 package io.kagami.broker.partition;
 
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.log.SalvageFile;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 
 /** All partitions of this broker; copy-on-write, any thread. Follows the cluster image. */
 public interface Partitions {
+    /** Empty unless this broker leads the partition. */
     Optional<Partition> get(String topic, int partition);
 
     Optional<Partition> get(Uuid topicId, int partition);
 
+    /** This broker's replica of the partition, leader or follower. */
+    Optional<Partition> replica(String topic, int partition);
+
+    /** All replicas on this broker, including followers. */
     Collection<Partition> all();
+
+    /** The metadata that the partitions follow, which can be ahead of the published image. */
+    ClusterImage image();
+
+    /** Why {@link #get} found nothing: NOT_LEADER_OR_FOLLOWER if the partition exists, else UNKNOWN_TOPIC_OR_PARTITION. */
+    default Errors absence(String topic, int partition) {
+        TopicImage known = image().topics().get(topic);
+        return known != null && partition >= 0 && partition < known.partitions()
+                ? Errors.NOT_LEADER_OR_FOLLOWER
+                : Errors.UNKNOWN_TOPIC_OR_PARTITION;
+    }
+
+    /** As above, with UNKNOWN_TOPIC_ID for an unknown topic. */
+    default Errors absence(Uuid topicId, int partition) {
+        return image().topic(topicId)
+                .map(topic -> absence(topic.name(), partition))
+                .orElse(Errors.UNKNOWN_TOPIC_ID);
+    }
 
     /**
      * Whether the partition's topic is mirrored according to the metadata that partitions follow, which can be ahead of the published image.

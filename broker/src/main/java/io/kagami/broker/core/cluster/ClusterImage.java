@@ -63,4 +63,18 @@ public interface ClusterImage {
     default SecurityState security() {
         return SecurityState.EMPTY;
     }
+
+    default Brokers brokers() {
+        return Brokers.NONE;
+    }
+
+    default Optional<PartitionImage> partition(PartitionId id) {
+        return topic(id.topicId())
+                .filter(topic -> id.partition() >= 0 && id.partition() < topic.partitions())
+                .map(topic -> topic.partition(id.partition()));
+    }
+
+    default ReplicationPolicy policy(TopicImage topic) {
+        return ReplicationPolicy.of(topic, brokers(), brokerConfigs());
+    }
 }

@@ -9,19 +9,54 @@ import java.util.Set;
 import org.apache.kafka.common.Uuid;
 
 /** One proposed change of the cluster's metadata; {@link ClusterRules} says whether it holds, {@link ClusterState} what it does. */
-public sealed interface ClusterRecord {
+public sealed interface ClusterRecord
+        permits ClusterRecord.ClusterIdSet,
+                ClusterRecord.TopicCreated,
+                ClusterRecord.TopicDeleted,
+                ClusterRecord.TopicGrown,
+                ClusterRecord.TopicConfigChanged,
+                ClusterRecord.LeaderEpochRaised,
+                ClusterRecord.LeaderEpochsRaised,
+                ClusterRecord.MirrorCreated,
+                ClusterRecord.MirrorConfigChanged,
+                ClusterRecord.BrokerConfigChanged,
+                ClusterRecord.GroupConfigChanged,
+                ClusterRecord.SubscriptionChanged,
+                ClusterRecord.SourcePinned,
+                ClusterRecord.SourceIdsLearned,
+                ClusterRecord.MirrorDeleted,
+                ClusterRecord.TopicAdopted,
+                ClusterRecord.DesiredSet,
+                ClusterRecord.ProducerIdsAllocated,
+                ClusterRecord.ProducerIdsRaised,
+                ClusterRecord.SecurityChange,
+                ReplicationChange {
     /** Names the cluster; once. */
     record ClusterIdSet(String clusterId) implements ClusterRecord {}
 
-    /** @param mirror null for an ordinary topic */
+    /**
+     * @param mirror null for an ordinary topic
+     * @param replicas of each partition; if empty, the broker with the lowest id gets them all
+     */
     record TopicCreated(
             String name,
             Uuid id,
             List<Integer> leaderEpochs,
             Map<String, String> configs,
             String mirror,
-            Uuid sourceTopicId)
-            implements ClusterRecord {}
+            Uuid sourceTopicId,
+            List<List<Integer>> replicas)
+            implements ClusterRecord {
+        public TopicCreated(
+                String name,
+                Uuid id,
+                List<Integer> leaderEpochs,
+                Map<String, String> configs,
+                String mirror,
+                Uuid sourceTopicId) {
+            this(name, id, leaderEpochs, configs, mirror, sourceTopicId, List.of());
+        }
+    }
 
     record TopicDeleted(Uuid id) implements ClusterRecord {}
 
@@ -29,8 +64,17 @@ public sealed interface ClusterRecord {
      * @param firstPartition number of the first new partition, so that two growths that race do not add up
      * @param byMirror with the source's topic; a client's growth is refused while the topic is mirrored
      */
-    record TopicGrown(Uuid id, int firstPartition, List<Integer> addedLeaderEpochs, boolean byMirror)
-            implements ClusterRecord {}
+    record TopicGrown(
+            Uuid id,
+            int firstPartition,
+            List<Integer> addedLeaderEpochs,
+            boolean byMirror,
+            List<List<Integer>> replicas)
+            implements ClusterRecord {
+        public TopicGrown(Uuid id, int firstPartition, List<Integer> addedLeaderEpochs, boolean byMirror) {
+            this(id, firstPartition, addedLeaderEpochs, byMirror, List.of());
+        }
+    }
 
     /** @param changes new overrides; a null value removes one */
     record TopicConfigChanged(Uuid id, Map<String, String> changes) implements ClusterRecord {}

@@ -44,10 +44,16 @@ public final class ClusterRecordCodec {
         } else if (record instanceof TopicCreated r) {
             out.string(r.name()).uuid(r.id()).list(r.leaderEpochs(), out::int32).strings(r.configs());
             out.string(r.mirror()).uuid(r.sourceTopicId());
+            if (!r.replicas().isEmpty()) {
+                out.list(r.replicas(), ids -> out.list(ids, out::int32));
+            }
         } else if (record instanceof TopicDeleted r) {
             out.uuid(r.id());
         } else if (record instanceof TopicGrown r) {
             out.uuid(r.id()).int32(r.firstPartition()).list(r.addedLeaderEpochs(), out::int32);
+            if (!r.replicas().isEmpty()) {
+                out.int8(r.byMirror() ? 1 : 0).list(r.replicas(), ids -> out.list(ids, out::int32));
+            }
         } else if (record instanceof TopicConfigChanged r) {
             out.uuid(r.id()).strings(r.changes());
         } else if (record instanceof LeaderEpochRaised r) {
@@ -84,6 +90,8 @@ public final class ClusterRecordCodec {
             out.int64(r.nextProducerId());
         } else if (record instanceof ClusterRecord.SecurityChange r) {
             SecurityCodec.write(out, r);
+        } else if (record instanceof ReplicationChange r) {
+            ReplicationCodec.write(out, r);
         } else {
             throw new AssertionError(record);
         }
@@ -115,12 +123,12 @@ public final class ClusterRecordCodec {
     private static short typeOf(ClusterRecord record) {
         if (record instanceof ClusterIdSet) {
             return 1;
-        } else if (record instanceof TopicCreated) {
-            return 2;
+        } else if (record instanceof TopicCreated r) {
+            return (short) (r.replicas().isEmpty() ? 2 : 25);
         } else if (record instanceof TopicDeleted) {
             return 3;
         } else if (record instanceof TopicGrown r) {
-            return (short) (r.byMirror() ? 4 : 16);
+            return (short) (!r.replicas().isEmpty() ? 26 : r.byMirror() ? 4 : 16);
         } else if (record instanceof TopicConfigChanged) {
             return 5;
         } else if (record instanceof LeaderEpochRaised) {
@@ -153,11 +161,16 @@ public final class ClusterRecordCodec {
             return 21;
         } else if (record instanceof ClusterRecord.SecurityChange r) {
             return SecurityCodec.typeOf(r);
+        } else if (record instanceof ReplicationChange r) {
+            return ReplicationCodec.typeOf(r);
         }
         throw new AssertionError(record);
     }
 
     private static ClusterRecord read(short type, ByteReader in) {
+        if (ReplicationCodec.knows(type)) {
+            return ReplicationCodec.read(type, in);
+        }
         return switch (type) {
             case 1 -> new ClusterIdSet(in.string());
             case 2 ->
@@ -180,6 +193,18 @@ public final class ClusterRecordCodec {
             case 20 -> new GroupConfigChanged(in.string(), in.strings());
             case 21 -> new SubscriptionChanged(in.string(), in.strings());
             case 19 -> new SourceIdsLearned(in.string(), in.list(() -> new SourceId(in.uuid(), in.uuid())));
+            case 25 ->
+                new TopicCreated(
+                        in.string(),
+                        in.uuid(),
+                        in.list(in::int32),
+                        in.strings(),
+                        in.string(),
+                        in.uuid(),
+                        in.list(() -> in.list(in::int32)));
+            case 26 ->
+                new TopicGrown(
+                        in.uuid(), in.int32(), in.list(in::int32), in.int8() != 0, in.list(() -> in.list(in::int32)));
             case SecurityCodec.ACLS, SecurityCodec.CREDENTIALS, SecurityCodec.QUOTAS -> SecurityCodec.read(type, in);
             default ->
                 throw new IllegalStateException("unknown type of metadata record: " + type

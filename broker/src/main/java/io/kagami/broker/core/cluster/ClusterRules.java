@@ -58,18 +58,20 @@ public final class ClusterRules {
     private static Refusal refusal(ClusterState state, ClusterRecord record) {
         if (record instanceof ClusterIdSet r) {
             return clusterId(state, r);
+        } else if (record instanceof ReplicationChange r) {
+            return ReplicationRules.check(state, r).orElse(null);
         } else if (record instanceof TopicCreated r) {
-            return topicCreated(state, r);
+            return orBadReplicas(topicCreated(state, r), state, r.replicas());
         } else if (record instanceof TopicDeleted r) {
             return topicDeleted(state, r);
         } else if (record instanceof TopicGrown r) {
-            return topicGrown(state, r);
+            return orBadReplicas(topicGrown(state, r), state, r.replicas());
         } else if (record instanceof TopicConfigChanged r) {
             return state.topic(r.id()).isPresent() ? null : unknownTopic(r.id());
         } else if (record instanceof LeaderEpochRaised r) {
             return leaderEpochRaised(state, r);
         } else if (record instanceof MirrorCreated r) {
-            return mirrorCreated(state, r);
+            return ReplicationRules.checkMirrorsPossible(state).orElseGet(() -> mirrorCreated(state, r));
         } else if (record instanceof MirrorConfigChanged r) {
             return state.mirrors().containsKey(r.mirror()) ? null : unknownMirror(r.mirror());
         } else if (record instanceof AclsChanged r) {
@@ -105,6 +107,15 @@ public final class ClusterRules {
                     : Refusal.of(Errors.INVALID_REQUEST, "a producer id must not be negative: " + r.nextProducerId());
         }
         throw new AssertionError(record);
+    }
+
+    private static Refusal orBadReplicas(Refusal refusal, ClusterState state, List<List<Integer>> replicas) {
+        return refusal != null
+                ? refusal
+                : replicas.stream()
+                        .flatMap(ids -> ReplicationRules.checkReplicas(state, ids).stream())
+                        .findFirst()
+                        .orElse(null);
     }
 
     private static Refusal clusterId(ClusterState state, ClusterIdSet record) {

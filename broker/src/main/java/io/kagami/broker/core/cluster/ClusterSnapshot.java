@@ -11,8 +11,10 @@ import org.apache.kafka.common.Uuid;
 
 /** A whole {@link ClusterState} as bytes: {@code int16 version | fields}; sorted, so that equal states give equal bytes. */
 public final class ClusterSnapshot {
-    private static final short VERSION = 7;
-    /** Has no security state. Still written while there is none, so that earlier releases can read the snapshot. */
+    private static final short VERSION = 8;
+    /** Has no brokers and no assignments. */
+    private static final short VERSION_7 = 7;
+    /** Without the security state as well. */
     private static final short VERSION_6 = 6;
 
     /** Without subscriptions to metrics. */
@@ -30,11 +32,7 @@ public final class ClusterSnapshot {
 
     public static byte[] encode(ClusterState state) {
         ByteWriter out = new ByteWriter();
-        boolean secured = !state.security().isEmpty();
-        out.int16(secured ? VERSION : VERSION_6)
-                .int64(state.index())
-                .string(state.clusterId())
-                .int64(state.nextProducerId());
+        out.int16(VERSION).int64(state.index()).string(state.clusterId()).int64(state.nextProducerId());
         out.list(sorted(state.topics()), e -> write(out, e.getValue()));
         out.list(sorted(state.mirrors()), e -> out.string(e.getValue().name())
                 .string(e.getValue().sourceClusterId())
@@ -47,9 +45,8 @@ public final class ClusterSnapshot {
         out.int64(state.producerIdsPassed());
         out.list(sorted(state.groupConfigs()), e -> out.string(e.getKey()).strings(e.getValue()));
         out.list(sorted(state.subscriptions()), e -> out.string(e.getKey()).strings(e.getValue()));
-        if (secured) {
-            SecurityCodec.writeState(out, state.security());
-        }
+        SecurityCodec.writeState(out, state.security());
+        ReplicationCodec.write(out, state.brokers());
         return out.toBytes();
     }
 
@@ -65,7 +62,7 @@ public final class ClusterSnapshot {
             long index = in.int64();
             String clusterId = in.string();
             long nextProducerId = in.int64();
-            List<TopicImage> topics = in.list(() -> readTopic(in));
+            List<TopicImage> topics = in.list(() -> readTopic(in, version));
             List<MirrorSpec> mirrors =
                     in.list(() -> new MirrorSpec(in.string(), in.string(), Map.copyOf(in.strings())));
             Map<Uuid, RetiredTopic> retired = new HashMap<>();
@@ -93,7 +90,8 @@ public final class ClusterSnapshot {
                     brokerConfigs,
                     groupConfigs,
                     subscriptions,
-                    version >= VERSION ? SecurityCodec.readState(in) : SecurityState.EMPTY,
+                    version >= VERSION_7 ? SecurityCodec.readState(in) : SecurityState.EMPTY,
+                    version >= VERSION ? ReplicationCodec.readBrokers(in) : Brokers.NONE,
                     nextProducerId,
                     producerIdsPassed,
                     retired);
@@ -112,10 +110,11 @@ public final class ClusterSnapshot {
         out.string(topic.mirror()).int8(ClusterRecordCodec.desiredValue(topic.desired()));
         out.uuid(topic.sourceTopicId()).int64(topic.desiredIndex());
         ClusterRecordCodec.write(out, topic.permits());
+        out.list(topic.partitionImages(), partition -> ReplicationCodec.write(out, partition));
     }
 
-    private static TopicImage readTopic(ByteReader in) {
-        return new TopicImage(
+    private static TopicImage readTopic(ByteReader in, short version) {
+        TopicImage topic = new TopicImage(
                 in.string(),
                 in.uuid(),
                 in.int64(),
@@ -126,5 +125,6 @@ public final class ClusterSnapshot {
                 in.uuid(),
                 in.int64(),
                 ClusterRecordCodec.readPermits(in));
+        return version >= VERSION ? topic.withPartitions(in.list(() -> ReplicationCodec.readPartition(in))) : topic;
     }
 }

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -53,6 +54,7 @@ public final class ClusterState implements ClusterImage {
             Map.of(),
             Map.of(),
             SecurityState.EMPTY,
+            Brokers.NONE,
             0,
             0);
 
@@ -69,6 +71,7 @@ public final class ClusterState implements ClusterImage {
     private final Map<String, Map<String, String>> groupConfigs;
     private final Map<String, Map<String, String>> subscriptions;
     private final SecurityState security;
+    private final Brokers brokers;
     private final long nextProducerId;
     private final long producerIdsPassed;
 
@@ -87,6 +90,7 @@ public final class ClusterState implements ClusterImage {
             Map<String, Map<String, String>> groupConfigs,
             Map<String, Map<String, String>> subscriptions,
             SecurityState security,
+            Brokers brokers,
             long nextProducerId,
             long producerIdsPassed) {
         this.index = index;
@@ -100,6 +104,7 @@ public final class ClusterState implements ClusterImage {
         this.groupConfigs = groupConfigs;
         this.subscriptions = subscriptions;
         this.security = security;
+        this.brokers = brokers;
         this.nextProducerId = nextProducerId;
         this.producerIdsPassed = producerIdsPassed;
     }
@@ -169,6 +174,11 @@ public final class ClusterState implements ClusterImage {
     }
 
     @Override
+    public Brokers brokers() {
+        return brokers;
+    }
+
+    @Override
     public long nextProducerId() {
         return nextProducerId;
     }
@@ -207,6 +217,7 @@ public final class ClusterState implements ClusterImage {
             Map<String, Map<String, String>> groupConfigs,
             Map<String, Map<String, String>> subscriptions,
             SecurityState security,
+            Brokers brokers,
             long nextProducerId,
             long producerIdsPassed,
             Map<Uuid, RetiredTopic> retired) {
@@ -218,6 +229,7 @@ public final class ClusterState implements ClusterImage {
         change.groupConfigs = Map.copyOf(groupConfigs);
         change.subscriptions = Map.copyOf(subscriptions);
         change.security = security;
+        change.brokers = brokers;
         change.producerIdsPassed = producerIdsPassed;
         topics.forEach(change::put);
         mirrors.forEach(change::put);
@@ -241,6 +253,7 @@ public final class ClusterState implements ClusterImage {
         private Map<String, Map<String, String>> groupConfigs;
         private Map<String, Map<String, String>> subscriptions;
         private SecurityState security;
+        private Brokers brokers;
         private long nextProducerId;
         private long producerIdsPassed;
 
@@ -256,6 +269,7 @@ public final class ClusterState implements ClusterImage {
             this.groupConfigs = from.groupConfigs;
             this.subscriptions = from.subscriptions;
             this.security = from.security;
+            this.brokers = from.brokers;
             this.nextProducerId = from.nextProducerId;
             this.producerIdsPassed = from.producerIdsPassed;
         }
@@ -273,6 +287,7 @@ public final class ClusterState implements ClusterImage {
                     groupConfigs,
                     subscriptions,
                     security,
+                    brokers,
                     nextProducerId,
                     producerIdsPassed);
         }
@@ -285,22 +300,27 @@ public final class ClusterState implements ClusterImage {
                         r.name(),
                         r.id(),
                         index,
-                        aboveThoseBefore(r),
                         Map.copyOf(r.configs()),
                         r.mirror(),
                         r.mirror() == null ? null : Desired.MIRRORING,
                         r.mirror() == null ? Uuid.ZERO_UUID : r.sourceTopicId(),
                         r.mirror() == null ? 0 : index,
-                        Set.of()));
+                        Set.of(),
+                        TopicImage.created(aboveThoseBefore(r), r.replicas())));
+                assign(change -> change.settle(topic(r.id())));
             } else if (record instanceof TopicDeleted r) {
                 retire(topic(r.id()));
                 delete(topic(r.id()));
             } else if (record instanceof TopicGrown r) {
-                List<Integer> epochs = new ArrayList<>(topic(r.id()).leaderEpochs());
-                epochs.addAll(r.addedLeaderEpochs());
-                put(withEpochs(topic(r.id()), epochs));
+                List<PartitionImage> partitions = new ArrayList<>(topic(r.id()).partitionImages());
+                partitions.addAll(TopicImage.created(r.addedLeaderEpochs(), r.replicas()));
+                put(topic(r.id()).withPartitions(partitions));
+                assign(change -> change.settle(topic(r.id())));
             } else if (record instanceof TopicConfigChanged r) {
                 put(withConfigs(topic(r.id()), r.changes()));
+                assign(change -> change.settle(topic(r.id())));
+            } else if (record instanceof ReplicationChange r) {
+                assign(change -> change.apply(index, r));
             } else if (record instanceof LeaderEpochRaised r) {
                 raise(topic(r.id()), List.of(r));
             } else if (record instanceof LeaderEpochsRaised r) {
@@ -319,6 +339,7 @@ public final class ClusterState implements ClusterImage {
                 put(new MirrorSpec(was.name(), was.sourceClusterId(), changed(was.configs(), r.changes())));
             } else if (record instanceof BrokerConfigChanged r) {
                 brokerConfigs = changed(brokerConfigs, r.broker(), r.changes());
+                assign(Assignments::settleAll);
             } else if (record instanceof GroupConfigChanged r) {
                 groupConfigs = changed(groupConfigs, r.group(), r.changes());
             } else if (record instanceof SubscriptionChanged r) {
@@ -351,6 +372,13 @@ public final class ClusterState implements ClusterImage {
             } else {
                 throw new AssertionError(record);
             }
+        }
+
+        private void assign(Consumer<Assignments> event) {
+            Assignments assignments = new Assignments(result());
+            event.accept(assignments);
+            brokers = assignments.brokers();
+            assignments.changedTopics().forEach(this::put);
         }
 
         private TopicImage topic(Uuid id) {
@@ -402,16 +430,18 @@ public final class ClusterState implements ClusterImage {
         }
 
         private void raise(TopicImage topic, List<LeaderEpochRaised> raises) {
-            List<Integer> epochs = new ArrayList<>(topic.leaderEpochs());
+            List<PartitionImage> partitions = new ArrayList<>(topic.partitionImages());
             boolean changed = false;
             for (LeaderEpochRaised each : raises) {
-                if (each.partition() < epochs.size() && each.epoch() > epochs.get(each.partition())) {
-                    epochs.set(each.partition(), each.epoch());
+                int number = each.partition();
+                if (number < partitions.size()
+                        && each.epoch() > partitions.get(number).leaderEpoch()) {
+                    partitions.set(number, partitions.get(number).withLeaderEpoch(each.epoch()));
                     changed = true;
                 }
             }
             if (changed) {
-                put(withEpochs(topic, epochs));
+                put(topic.withPartitions(partitions));
             }
         }
 
@@ -443,20 +473,6 @@ public final class ClusterState implements ClusterImage {
             mirrors = Map.copyOf(changed);
         }
 
-        private static TopicImage withEpochs(TopicImage topic, List<Integer> epochs) {
-            return new TopicImage(
-                    topic.name(),
-                    topic.id(),
-                    topic.incarnation(),
-                    List.copyOf(epochs),
-                    topic.configs(),
-                    topic.mirror(),
-                    topic.desired(),
-                    topic.sourceTopicId(),
-                    topic.desiredIndex(),
-                    topic.permits());
-        }
-
         /** Of one of many; whoever has no settings left is not in the map. */
         private static Map<String, Map<String, String>> changed(
                 Map<String, Map<String, String>> before, String name, Map<String, String> changes) {
@@ -483,13 +499,13 @@ public final class ClusterState implements ClusterImage {
                     topic.name(),
                     topic.id(),
                     topic.incarnation(),
-                    topic.leaderEpochs(),
                     changed(topic.configs(), changes),
                     topic.mirror(),
                     topic.desired(),
                     topic.sourceTopicId(),
                     topic.desiredIndex(),
-                    topic.permits());
+                    topic.permits(),
+                    topic.partitionImages());
         }
 
         private static TopicImage withMirror(
@@ -503,13 +519,13 @@ public final class ClusterState implements ClusterImage {
                     topic.name(),
                     topic.id(),
                     topic.incarnation(),
-                    topic.leaderEpochs(),
                     topic.configs(),
                     mirror,
                     desired,
                     sourceTopicId,
                     desiredIndex,
-                    permits);
+                    permits,
+                    topic.partitionImages());
         }
     }
 }

@@ -2,40 +2,100 @@ package io.kagami.broker.core.cluster;
 
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
+import java.util.AbstractList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 
 /**
  * One topic.
  *
  * @param incarnation metadata index of its creation
- * @param leaderEpochs local leader epoch of each partition, by number; its size is the partition count
  * @param configs overrides only, as they hold: see {@link OwnTopics}
  * @param mirror mirror it belongs to (also when stopped), or null
  * @param desired null unless {@code mirror} is set
  * @param sourceTopicId id at the source, zero when unknown or not mirrored
  * @param desiredIndex metadata index of the record that set {@code desired}; 0 without a mirror
  * @param permits what the operator allowed with that record
+ * @param partitionImages by partition number
  */
 public record TopicImage(
         String name,
         Uuid id,
         long incarnation,
-        List<Integer> leaderEpochs,
         Map<String, String> configs,
         String mirror,
         Desired desired,
         Uuid sourceTopicId,
         long desiredIndex,
-        Set<Permit> permits) {
+        Set<Permit> permits,
+        List<PartitionImage> partitionImages) {
     public TopicImage {
         configs = OwnTopics.settings(name, configs);
+        partitionImages = List.copyOf(partitionImages);
+    }
+
+    /** A topic whose partitions are not assigned yet. */
+    public TopicImage(
+            String name,
+            Uuid id,
+            long incarnation,
+            List<Integer> leaderEpochs,
+            Map<String, String> configs,
+            String mirror,
+            Desired desired,
+            Uuid sourceTopicId,
+            long desiredIndex,
+            Set<Permit> permits) {
+        this(
+                name,
+                id,
+                incarnation,
+                configs,
+                mirror,
+                desired,
+                sourceTopicId,
+                desiredIndex,
+                permits,
+                created(leaderEpochs, List.of()));
+    }
+
+    /** @param replicas of each partition, or empty to leave them unassigned */
+    static List<PartitionImage> created(List<Integer> leaderEpochs, List<List<Integer>> replicas) {
+        return IntStream.range(0, leaderEpochs.size())
+                .mapToObj(i ->
+                        PartitionImage.created(replicas.isEmpty() ? List.of() : replicas.get(i), leaderEpochs.get(i)))
+                .toList();
     }
 
     public int partitions() {
-        return leaderEpochs.size();
+        return partitionImages.size();
+    }
+
+    public PartitionImage partition(int number) {
+        return partitionImages.get(number);
+    }
+
+    /** A view of the leader epochs, by partition number. */
+    public List<Integer> leaderEpochs() {
+        return new AbstractList<>() {
+            @Override
+            public Integer get(int number) {
+                return partition(number).leaderEpoch();
+            }
+
+            @Override
+            public int size() {
+                return partitions();
+            }
+        };
+    }
+
+    TopicImage withPartitions(List<PartitionImage> changed) {
+        return new TopicImage(
+                name, id, incarnation, configs, mirror, desired, sourceTopicId, desiredIndex, permits, changed);
     }
 
     /** Read-only for clients: in a mirror and not desired STOPPED. */

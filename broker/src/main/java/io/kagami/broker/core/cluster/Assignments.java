@@ -1,0 +1,122 @@
+package io.kagami.broker.core.cluster;
+
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnregistered;
+import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
+import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
+import io.kagami.broker.core.cluster.ReplicationChange.LogEndsReported;
+import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
+import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** Applies one {@link ReplicationChange} to the brokers and partitions of a state. */
+final class Assignments {
+    private final ClusterState state;
+    private final Map<String, List<PartitionImage>> changed = new HashMap<>();
+    private Brokers brokers;
+
+    Assignments(ClusterState state) {
+        this.state = state;
+        this.brokers = state.brokers();
+    }
+
+    Brokers brokers() {
+        return brokers;
+    }
+
+    List<TopicImage> changedTopics() {
+        return changed.entrySet().stream()
+                .map(entry -> state.topics().get(entry.getKey()).withPartitions(entry.getValue()))
+                .toList();
+    }
+
+    void apply(long index, ReplicationChange record) {
+        if (record instanceof BrokerRegistered r) {
+            int id = r.registration().id();
+            boolean clean = r.cleanEpoch() >= 0 && r.cleanEpoch() == brokers.epoch(id);
+            brokers = brokers.with(new BrokerImage(r.registration(), index, true));
+            changeAll(partition -> partition.restarted(id, clean));
+        } else if (record instanceof BrokerFenced r) {
+            fence(r.broker(), true);
+        } else if (record instanceof BrokerUnfenced r) {
+            fence(r.broker(), false);
+        } else if (record instanceof BrokerUnregistered r) {
+            brokers = brokers.without(r.broker());
+            settleAll();
+        } else if (record instanceof IsrsChanged r) {
+            r.changes().forEach(each -> change(each.id(), partition -> partition.changeIsr(r.broker(), each)));
+        } else if (record instanceof ReplicasFailed r) {
+            r.partitions().forEach(id -> change(id, partition -> partition.failed(r.broker(), r.failure())));
+        } else if (record instanceof LogEndsReported r) {
+            r.reports()
+                    .forEach(each -> change(
+                            each.id(),
+                            partition -> partition.reportLogEnd(r.broker(), each.leaderEpoch(), each.end())));
+        } else if (record instanceof LeadersElected r) {
+            r.partitions()
+                    .forEach(id -> change(
+                            id, r.unclean() ? PartitionChange::allowUncleanElection : PartitionChange::electPreferred));
+        } else if (record instanceof PartitionsReassigned r) {
+            r.reassignments().stream()
+                    .filter(each ->
+                            ReplicationRules.checkReassignment(state, each).isEmpty())
+                    .forEach(each -> change(each.id(), partition -> partition.reassign(each.target())));
+        } else {
+            throw new AssertionError(record);
+        }
+    }
+
+    private void fence(int id, boolean fenced) {
+        brokers = brokers.with(brokers.node(id).orElseThrow().withFenced(fenced));
+        settleAll();
+    }
+
+    /** Draws the consequences of changed brokers or settings. */
+    void settleAll() {
+        changeAll(partition -> {});
+    }
+
+    void settle(TopicImage topic) {
+        changeTopic(topic, partition -> {});
+    }
+
+    private void changeAll(Consumer<PartitionChange> event) {
+        state.topics().values().forEach(topic -> changeTopic(topic, event));
+    }
+
+    private void changeTopic(TopicImage topic, Consumer<PartitionChange> event) {
+        ReplicationPolicy policy = policy(topic);
+        for (int i = 0; i < topic.partitions(); i++) {
+            change(topic, i, policy, event);
+        }
+    }
+
+    private void change(PartitionId id, Consumer<PartitionChange> event) {
+        if (state.partition(id).isPresent()) {
+            TopicImage topic = state.topic(id.topicId()).orElseThrow();
+            change(topic, id.partition(), policy(topic), event);
+        }
+    }
+
+    private void change(TopicImage topic, int number, ReplicationPolicy policy, Consumer<PartitionChange> event) {
+        PartitionImage before =
+                changed.getOrDefault(topic.name(), topic.partitionImages()).get(number);
+        PartitionChange change = new PartitionChange(before, brokers, policy);
+        event.accept(change);
+        PartitionImage after = change.result();
+        if (!after.equals(before)) {
+            changed.computeIfAbsent(topic.name(), name -> new ArrayList<>(topic.partitionImages()))
+                    .set(number, after);
+        }
+    }
+
+    private ReplicationPolicy policy(TopicImage topic) {
+        return ReplicationPolicy.of(topic, brokers, state.brokerConfigs());
+    }
+}

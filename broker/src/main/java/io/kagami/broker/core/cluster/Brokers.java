@@ -1,0 +1,89 @@
+package io.kagami.broker.core.cluster;
+
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** The registered nodes. Immutable; all lists are ordered by node id. */
+public final class Brokers {
+    public static final Brokers NONE = new Brokers(new TreeMap<>());
+
+    private final SortedMap<Integer, BrokerImage> nodes;
+    private final List<BrokerImage> brokers;
+
+    private Brokers(SortedMap<Integer, BrokerImage> nodes) {
+        this.nodes = Collections.unmodifiableSortedMap(nodes);
+        this.brokers = nodes.values().stream()
+                .filter(node -> node.registration().broker())
+                .toList();
+    }
+
+    /** Includes the nodes that are only controllers. */
+    public Collection<BrokerImage> nodes() {
+        return nodes.values();
+    }
+
+    public Optional<BrokerImage> node(int id) {
+        return Optional.ofNullable(nodes.get(id));
+    }
+
+    /** The nodes with the broker role, fenced or not. */
+    public List<BrokerImage> all() {
+        return brokers;
+    }
+
+    /** The brokers that are not fenced. */
+    public List<BrokerImage> active() {
+        return brokers.stream().filter(broker -> !broker.fenced()).toList();
+    }
+
+    public boolean isBroker(int id) {
+        BrokerImage node = nodes.get(id);
+        return node != null && node.registration().broker();
+    }
+
+    public boolean isActive(int id) {
+        return isBroker(id) && !nodes.get(id).fenced();
+    }
+
+    /** The node's current epoch, or -1 if it is not registered. */
+    public long epoch(int id) {
+        BrokerImage node = nodes.get(id);
+        return node == null ? -1 : node.epoch();
+    }
+
+    /** Whether the cluster has at most one node. That node leads all partitions, without elections. */
+    public boolean singleNode() {
+        return nodes.size() <= 1;
+    }
+
+    Brokers with(BrokerImage node) {
+        SortedMap<Integer, BrokerImage> changed = new TreeMap<>(nodes);
+        changed.put(node.id(), node);
+        return new Brokers(changed);
+    }
+
+    Brokers without(int id) {
+        SortedMap<Integer, BrokerImage> changed = new TreeMap<>(nodes);
+        changed.remove(id);
+        return new Brokers(changed);
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof Brokers that && nodes.equals(that.nodes);
+    }
+
+    @Override
+    public int hashCode() {
+        return nodes.hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return nodes.values().toString();
+    }
+}

@@ -1,0 +1,257 @@
+package io.kagami.broker.core.cluster;
+
+import static io.kagami.broker.core.cluster.PartitionImage.NO_LEADER;
+
+import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
+import io.kagami.broker.core.cluster.ReplicationChange.Failure;
+import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.IntPredicate;
+
+/**
+ * Computes the next state of one partition: events change the draft, and {@link #result} draws the consequences.
+ *
+ * <p>The invariant is that every member of the ISR and the ELR has all committed records. It holds for the ELR because the high watermark
+ * stands still while the ISR is below its minimum.
+ */
+final class PartitionChange {
+    private static final Comparator<LogEnd> COMPLETENESS =
+            Comparator.comparingInt(LogEnd::epoch).thenComparingLong(LogEnd::offset);
+
+    private final PartitionImage before;
+    private final Brokers brokers;
+    private final ReplicationPolicy policy;
+    private final Map<Integer, LogEnd> logEnds;
+    private List<Integer> replicas;
+    private List<Integer> adding;
+    private List<Integer> removing;
+    private List<Integer> isr;
+    private List<Integer> elr;
+    private List<Integer> lastKnownElr;
+    private List<Integer> offline;
+    private int leader;
+    private boolean elected;
+    private boolean bumped;
+    private boolean uncleanAllowed;
+
+    /** @param brokers as they are after the record */
+    PartitionChange(PartitionImage before, Brokers brokers, ReplicationPolicy policy) {
+        this.before = before;
+        this.brokers = brokers;
+        this.policy = policy;
+        this.replicas = before.replicas();
+        this.adding = before.adding();
+        this.removing = before.removing();
+        this.isr = before.isr();
+        this.elr = before.elr();
+        this.lastKnownElr = before.lastKnownElr();
+        this.offline = before.offline();
+        this.logEnds = new HashMap<>(before.logEnds());
+        this.leader = before.leader();
+        this.uncleanAllowed = policy.uncleanElection();
+    }
+
+    /** The broker has started again. It reports replicas that are still offline before it is unfenced. */
+    void restarted(int broker, boolean clean) {
+        if (!clean) {
+            failed(broker, Failure.RECOVERED);
+        }
+        offline = minus(offline, List.of(broker));
+    }
+
+    void failed(int broker, Failure failure) {
+        if (!replicas.contains(broker) || brokers.singleNode()) {
+            return;
+        }
+        List<Integer> one = List.of(broker);
+        replaceIsr(minus(isr, one));
+        if (elr.contains(broker)) {
+            elr = minus(elr, one);
+            lastKnownElr = plus(lastKnownElr, one);
+        }
+        if (failure == Failure.LOST && lastKnownElr.contains(broker)) {
+            // The best remaining log can be on any replica.
+            lastKnownElr = minus(minus(replicas, isr), elr);
+        }
+        logEnds.remove(broker);
+        offline = failure == Failure.OFFLINE ? plus(offline, one) : minus(offline, one);
+    }
+
+    void changeIsr(int proposer, IsrChange change) {
+        Map<Integer, Long> members = change.members();
+        if (leader != proposer || change.partitionEpoch() != before.partitionEpoch() || !members.containsKey(leader)) {
+            return;
+        }
+        for (Map.Entry<Integer, Long> member : members.entrySet()) {
+            int id = member.getKey();
+            boolean eligible = replicas.contains(id) && available(id) && brokers.epoch(id) == member.getValue();
+            if (!eligible && !isr.contains(id)) {
+                return;
+            }
+        }
+        replaceIsr(replicasThat(members::containsKey));
+    }
+
+    void reportLogEnd(int broker, int leaderEpoch, LogEnd end) {
+        if (before.awaitsLogEnds() && leaderEpoch == before.leaderEpoch() && lastKnownElr.contains(broker)) {
+            logEnds.put(broker, end);
+        }
+    }
+
+    void electPreferred() {
+        int preferred = replicas.isEmpty() ? leader : replicas.get(0);
+        if (preferred != leader && isr.contains(preferred) && available(preferred)) {
+            lead(preferred);
+        }
+    }
+
+    void allowUncleanElection() {
+        uncleanAllowed = true;
+    }
+
+    /** {@link ReplicationRules#checkReassignment} has accepted the target. */
+    void reassign(List<Integer> target) {
+        if (target.isEmpty()) {
+            restrictTo(minus(replicas, adding));
+            return;
+        }
+        // Replicas of a superseded reassignment may hold the only copy, so they stay until the new one completes.
+        adding = plus(adding, minus(target, replicas));
+        removing = minus(replicas, target);
+        replicas = plus(target, removing);
+    }
+
+    PartitionImage result() {
+        if (replicas.isEmpty()) {
+            return brokers.all().isEmpty()
+                    ? before
+                    : PartitionImage.created(List.of(brokers.all().get(0).id()), before.leaderEpoch());
+        }
+        boolean standalone = brokers.singleNode() && replicas.size() == 1 && leader != NO_LEADER;
+        if (!standalone) {
+            replaceIsr(replicasThat(id -> isr.contains(id) && available(id)));
+            List<Integer> target = minus(replicas, removing);
+            if ((!adding.isEmpty() || !removing.isEmpty()) && isr.containsAll(target)) {
+                restrictTo(target);
+            }
+            if (!isr.contains(leader)) {
+                elect();
+            }
+        }
+        PartitionImage after = build(before.partitionEpoch());
+        return after.equals(before) ? before : build(before.partitionEpoch() + 1);
+    }
+
+    private PartitionImage build(int partitionEpoch) {
+        int leaderEpoch = before.leaderEpoch() + (elected || bumped ? 1 : 0);
+        int electedEpoch = elected ? leaderEpoch : before.electedEpoch();
+        return new PartitionImage(
+                replicas,
+                adding,
+                removing,
+                leader,
+                leaderEpoch,
+                electedEpoch,
+                partitionEpoch,
+                isr,
+                elr,
+                lastKnownElr,
+                offline,
+                logEnds);
+    }
+
+    private void restrictTo(List<Integer> remaining) {
+        List<Integer> dropped = minus(replicas, remaining);
+        replicas = remaining;
+        adding = List.of();
+        removing = List.of();
+        isr = minus(isr, dropped);
+        elr = minus(elr, dropped);
+        lastKnownElr = minus(lastKnownElr, dropped);
+        offline = minus(offline, dropped);
+        dropped.forEach(logEnds::remove);
+        bumped = !dropped.isEmpty();
+    }
+
+    /** Replaces the ISR. Members that leave it stay eligible if it ends below its minimum. */
+    private void replaceIsr(List<Integer> next) {
+        if (next.size() >= policy.minIsr(replicas.size() - adding.size())) {
+            elr = List.of();
+            lastKnownElr = List.of();
+        } else {
+            elr = minus(plus(elr, isr), next);
+            lastKnownElr = minus(lastKnownElr, next);
+        }
+        isr = next;
+    }
+
+    private void elect() {
+        if (!isr.isEmpty()) {
+            lead(isr.get(0));
+            return;
+        }
+        Optional<Integer> eligible = firstAvailable(elr);
+        if (eligible.isPresent()) {
+            replaceIsr(List.of(eligible.get()));
+            lead(eligible.get());
+            return;
+        }
+        Optional<Integer> best = mostComplete().or(() -> uncleanAllowed ? firstAvailable(replicas) : Optional.empty());
+        if (best.isPresent()) {
+            // Its log is the truth from now on, so the claims of the others end.
+            isr = List.of(best.get());
+            elr = List.of();
+            lastKnownElr = List.of();
+            lead(best.get());
+        } else if (leader != NO_LEADER) {
+            lead(NO_LEADER);
+        }
+    }
+
+    /** The last known eligible replica with the best log, once no replica is eligible and all of them have reported. */
+    private Optional<Integer> mostComplete() {
+        if (!elr.isEmpty() || lastKnownElr.size() <= 1) {
+            return elr.isEmpty() ? firstAvailable(lastKnownElr) : Optional.empty();
+        }
+        if (!logEnds.keySet().containsAll(lastKnownElr)) {
+            return Optional.empty();
+        }
+        LogEnd best = lastKnownElr.stream().map(logEnds::get).max(COMPLETENESS).orElseThrow();
+        return firstAvailable(replicasThat(id -> best.equals(logEnds.get(id))));
+    }
+
+    private void lead(int broker) {
+        leader = broker;
+        elected = true;
+        logEnds.clear();
+    }
+
+    private Optional<Integer> firstAvailable(List<Integer> candidates) {
+        return replicasThat(id -> candidates.contains(id) && available(id)).stream()
+                .findFirst();
+    }
+
+    private boolean available(int broker) {
+        return brokers.isActive(broker) && !offline.contains(broker);
+    }
+
+    private List<Integer> replicasThat(IntPredicate test) {
+        return replicas.stream().filter(test::test).toList();
+    }
+
+    private static List<Integer> minus(List<Integer> all, Collection<Integer> removed) {
+        return all.stream().filter(id -> !removed.contains(id)).toList();
+    }
+
+    private static List<Integer> plus(List<Integer> all, List<Integer> added) {
+        List<Integer> union = new ArrayList<>(all);
+        union.addAll(minus(added, all));
+        return union;
+    }
+}

@@ -1,0 +1,34 @@
+package io.kagami.broker.core.cluster;
+
+import java.util.Map;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * What a node declares when it starts.
+ *
+ * @param directoryId of its metadata directory; a wiped disk has a new one
+ * @param broker whether it hosts partitions and serves clients
+ * @param endpoints advertised addresses by listener name, without the controller listener
+ * @param rack null if it has none
+ * @param minIsr its static {@code min.insync.replicas}
+ * @param uncleanElection its static {@code unclean.leader.election.enable}
+ * @param version the highest metadata version that it can apply
+ */
+public record Registration(
+        int id,
+        Uuid directoryId,
+        boolean broker,
+        Map<String, Endpoint> endpoints,
+        String rack,
+        int minIsr,
+        boolean uncleanElection,
+        int version) {
+    /** The metadata version of this release. Version 1 had neither registrations nor assignments. */
+    public static final int VERSION = 2;
+
+    public record Endpoint(String host, int port) {}
+
+    public Registration {
+        endpoints = Map.copyOf(endpoints);
+    }
+}

@@ -1,0 +1,62 @@
+package io.kagami.broker.core.cluster;
+
+import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A change of brokers, replicas or leaders. The elections that follow from it are computed when it is applied, so it is atomic. In a record
+ * with a list of partitions, an item that is stale or names an unknown partition is skipped.
+ */
+public sealed interface ReplicationChange extends ClusterRecord {
+    /** The most partitions that one record should name; that is below 1 MB. */
+    int PARTITIONS_MAX = 5_000;
+
+    /** A change that counts only if it names the broker's current epoch. */
+    sealed interface OfBroker extends ReplicationChange {
+        int broker();
+
+        long brokerEpoch();
+    }
+
+    /** @param cleanEpoch the broker epoch in which the node last shut down cleanly, or -1 */
+    record BrokerRegistered(Registration registration, long cleanEpoch) implements ReplicationChange {}
+
+    record BrokerFenced(int broker, long brokerEpoch) implements OfBroker {}
+
+    record BrokerUnfenced(int broker, long brokerEpoch) implements OfBroker {}
+
+    record BrokerUnregistered(int broker) implements ReplicationChange {}
+
+    /** Proposed by the leader of the partitions. */
+    record IsrsChanged(int broker, long brokerEpoch, List<IsrChange> changes) implements OfBroker {}
+
+    /** @param members the new ISR; each added member has the broker epoch in which it caught up */
+    record IsrChange(PartitionId id, int partitionEpoch, Map<Integer, Long> members) {}
+
+    /** The replicas may lack records that they had acknowledged. */
+    record ReplicasFailed(int broker, long brokerEpoch, Failure failure, List<PartitionId> partitions)
+            implements OfBroker {}
+
+    enum Failure {
+        /** The log cannot be used. */
+        OFFLINE,
+        /** The log is usable again after crash recovery. */
+        RECOVERED,
+        /** The log was missing and starts empty. */
+        LOST
+    }
+
+    /** Sent for partitions that {@link PartitionImage#awaitsLogEnds await log ends}. */
+    record LogEndsReported(int broker, long brokerEpoch, List<LogEndReport> reports) implements OfBroker {}
+
+    record LogEndReport(PartitionId id, int leaderEpoch, LogEnd end) {}
+
+    /** Moves leadership to the preferred replicas, or, if {@code unclean}, gives offline partitions any available replica as leader. */
+    record LeadersElected(boolean unclean, List<PartitionId> partitions) implements ReplicationChange {}
+
+    record PartitionsReassigned(List<Reassignment> reassignments) implements ReplicationChange {}
+
+    /** @param target empty to cancel the current reassignment */
+    record Reassignment(PartitionId id, List<Integer> target) {}
+}

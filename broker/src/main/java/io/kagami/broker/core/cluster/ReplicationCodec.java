@@ -1,0 +1,191 @@
+package io.kagami.broker.core.cluster;
+
+import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
+import io.kagami.broker.core.cluster.Registration.Endpoint;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnregistered;
+import io.kagami.broker.core.cluster.ReplicationChange.Failure;
+import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
+import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
+import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
+import io.kagami.broker.core.cluster.ReplicationChange.LogEndReport;
+import io.kagami.broker.core.cluster.ReplicationChange.LogEndsReported;
+import io.kagami.broker.core.cluster.ReplicationChange.OfBroker;
+import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
+import io.kagami.broker.core.cluster.ReplicationChange.Reassignment;
+import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+
+/** The bytes of {@link ReplicationChange} records, and of brokers and partitions in a snapshot. */
+final class ReplicationCodec {
+    static final short FIRST_TYPE = 30;
+
+    /** A record's type is {@link #FIRST_TYPE} plus its position, so this list only grows at its end. */
+    private static final List<Class<? extends ReplicationChange>> TYPES = List.of(
+            BrokerRegistered.class,
+            BrokerFenced.class,
+            BrokerUnfenced.class,
+            BrokerUnregistered.class,
+            IsrsChanged.class,
+            ReplicasFailed.class,
+            LogEndsReported.class,
+            LeadersElected.class,
+            PartitionsReassigned.class);
+
+    private ReplicationCodec() {}
+
+    static short typeOf(ReplicationChange record) {
+        return (short) (FIRST_TYPE + TYPES.indexOf(record.getClass()));
+    }
+
+    static boolean knows(short type) {
+        return type >= FIRST_TYPE && type < FIRST_TYPE + TYPES.size();
+    }
+
+    static void write(ByteWriter out, ReplicationChange record) {
+        if (record instanceof OfBroker r) {
+            out.int32(r.broker()).int64(r.brokerEpoch());
+        }
+        if (record instanceof BrokerRegistered r) {
+            write(out, r.registration()).int64(r.cleanEpoch());
+        } else if (record instanceof BrokerUnregistered r) {
+            out.int32(r.broker());
+        } else if (record instanceof IsrsChanged r) {
+            out.list(
+                    r.changes(),
+                    each -> writeMap(
+                            write(out, each.id()).int32(each.partitionEpoch()),
+                            each.members(),
+                            (id, epoch) -> out.int32(id).int64(epoch)));
+        } else if (record instanceof ReplicasFailed r) {
+            out.string(r.failure().name()).list(r.partitions(), id -> write(out, id));
+        } else if (record instanceof LogEndsReported r) {
+            out.list(r.reports(), each -> write(out, each.id())
+                    .int32(each.leaderEpoch())
+                    .int32(each.end().epoch())
+                    .int64(each.end().offset()));
+        } else if (record instanceof LeadersElected r) {
+            out.int8(r.unclean() ? 1 : 0).list(r.partitions(), id -> write(out, id));
+        } else if (record instanceof PartitionsReassigned r) {
+            out.list(r.reassignments(), each -> write(out, each.id()).list(each.target(), out::int32));
+        }
+    }
+
+    static ReplicationChange read(short type, ByteReader in) {
+        return switch (type - FIRST_TYPE) {
+            case 0 -> new BrokerRegistered(readRegistration(in), in.int64());
+            case 1 -> new BrokerFenced(in.int32(), in.int64());
+            case 2 -> new BrokerUnfenced(in.int32(), in.int64());
+            case 3 -> new BrokerUnregistered(in.int32());
+            case 4 ->
+                new IsrsChanged(
+                        in.int32(),
+                        in.int64(),
+                        in.list(() -> new IsrChange(readId(in), in.int32(), readMap(in, in::int32, in::int64))));
+            case 5 ->
+                new ReplicasFailed(in.int32(), in.int64(), Failure.valueOf(in.string()), in.list(() -> readId(in)));
+            case 6 ->
+                new LogEndsReported(
+                        in.int32(),
+                        in.int64(),
+                        in.list(() -> new LogEndReport(readId(in), in.int32(), new LogEnd(in.int32(), in.int64()))));
+            case 7 -> new LeadersElected(in.int8() != 0, in.list(() -> readId(in)));
+            case 8 -> new PartitionsReassigned(in.list(() -> new Reassignment(readId(in), in.list(in::int32))));
+            default -> throw new IllegalArgumentException("type " + type + " is not a replication record");
+        };
+    }
+
+    static void write(ByteWriter out, Brokers brokers) {
+        out.list(
+                brokers.nodes(),
+                node -> write(out, node.registration()).int64(node.epoch()).int8(node.fenced() ? 1 : 0));
+    }
+
+    static Brokers readBrokers(ByteReader in) {
+        Brokers brokers = Brokers.NONE;
+        for (BrokerImage node : in.list(() -> new BrokerImage(readRegistration(in), in.int64(), in.int8() != 0))) {
+            brokers = brokers.with(node);
+        }
+        return brokers;
+    }
+
+    static void write(ByteWriter out, PartitionImage partition) {
+        out.list(partition.replicas(), out::int32)
+                .list(partition.adding(), out::int32)
+                .list(partition.removing(), out::int32);
+        out.int32(partition.leader())
+                .int32(partition.leaderEpoch())
+                .int32(partition.electedEpoch())
+                .int32(partition.partitionEpoch());
+        out.list(partition.isr(), out::int32).list(partition.elr(), out::int32);
+        out.list(partition.lastKnownElr(), out::int32).list(partition.offline(), out::int32);
+        writeMap(out, partition.logEnds(), (id, end) -> out.int32(id)
+                .int32(end.epoch())
+                .int64(end.offset()));
+    }
+
+    static PartitionImage readPartition(ByteReader in) {
+        return new PartitionImage(
+                in.list(in::int32),
+                in.list(in::int32),
+                in.list(in::int32),
+                in.int32(),
+                in.int32(),
+                in.int32(),
+                in.int32(),
+                in.list(in::int32),
+                in.list(in::int32),
+                in.list(in::int32),
+                in.list(in::int32),
+                readMap(in, in::int32, () -> new LogEnd(in.int32(), in.int64())));
+    }
+
+    private static ByteWriter write(ByteWriter out, Registration node) {
+        out.int32(node.id()).uuid(node.directoryId()).int8(node.broker() ? 1 : 0);
+        writeMap(out, node.endpoints(), (name, endpoint) -> out.string(name)
+                .string(endpoint.host())
+                .int32(endpoint.port()));
+        return out.string(node.rack())
+                .int32(node.minIsr())
+                .int8(node.uncleanElection() ? 1 : 0)
+                .int32(node.version());
+    }
+
+    private static Registration readRegistration(ByteReader in) {
+        return new Registration(
+                in.int32(),
+                in.uuid(),
+                in.int8() != 0,
+                readMap(in, in::string, () -> new Endpoint(in.string(), in.int32())),
+                in.string(),
+                in.int32(),
+                in.int8() != 0,
+                in.int32());
+    }
+
+    private static ByteWriter write(ByteWriter out, PartitionId id) {
+        return out.uuid(id.topicId()).int32(id.partition());
+    }
+
+    private static PartitionId readId(ByteReader in) {
+        return new PartitionId(in.uuid(), in.int32());
+    }
+
+    private static <K extends Comparable<K>, V> void writeMap(
+            ByteWriter out, Map<K, V> map, BiConsumer<K, V> writeEntry) {
+        out.list(new TreeMap<>(map).entrySet(), entry -> writeEntry.accept(entry.getKey(), entry.getValue()));
+    }
+
+    private static <K, V> Map<K, V> readMap(ByteReader in, Supplier<K> key, Supplier<V> value) {
+        Map<K, V> map = new HashMap<>();
+        in.list(() -> map.put(key.get(), value.get()));
+        return map;
+    }
+}

@@ -1,0 +1,155 @@
+package io.kagami.broker.core.cluster;
+
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnregistered;
+import io.kagami.broker.core.cluster.ReplicationChange.OfBroker;
+import io.kagami.broker.core.cluster.ReplicationChange.Reassignment;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The part of {@link ClusterRules} that concerns brokers and replicas. An empty result means that the change is allowed. */
+public final class ReplicationRules {
+    private ReplicationRules() {}
+
+    static Optional<Refusal> check(ClusterImage image, ReplicationChange record) {
+        if (record instanceof BrokerRegistered r) {
+            return checkRegistration(image, r.registration());
+        }
+        if (record instanceof BrokerUnregistered r) {
+            return checkUnregistration(image, r.broker());
+        }
+        if (record instanceof OfBroker r && image.brokers().epoch(r.broker()) != r.brokerEpoch()) {
+            return refuse(
+                    Errors.STALE_BROKER_EPOCH,
+                    "Broker " + r.broker() + " no longer has the epoch " + r.brokerEpoch() + ".");
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<Refusal> checkRegistration(ClusterImage image, Registration node) {
+        Brokers brokers = image.brokers();
+        Optional<BrokerImage> known = brokers.node(node.id());
+        if (node.version() < Registration.VERSION) {
+            return refuse(
+                    Errors.UNSUPPORTED_VERSION,
+                    "Node " + node.id() + " supports metadata version " + node.version() + ", but the cluster uses "
+                            + Registration.VERSION + ". Upgrade the node.");
+        }
+        boolean sameDirectory =
+                known.isPresent() && known.get().registration().directoryId().equals(node.directoryId());
+        // A single node is never fenced, and only the owner of its metadata log can propose this record.
+        if (known.isPresent() && !known.get().fenced() && !sameDirectory && !brokers.singleNode()) {
+            return refuse(
+                    Errors.DUPLICATE_BROKER_REGISTRATION,
+                    "Another running node has node.id " + node.id()
+                            + ". Give this node an unused node.id, or stop the other one.");
+        }
+        if (known.isEmpty() && !brokers.nodes().isEmpty() && !image.mirrors().isEmpty()) {
+            return refuse(
+                    Errors.INVALID_REGISTRATION,
+                    "Node " + node.id() + " cannot join, because the cluster has the mirrors "
+                            + new TreeSet<>(image.mirrors().keySet())
+                            + " and mirrors need a cluster of one node. Stop and delete them first.");
+        }
+        if (!node.broker()
+                && (brokers.nodes().isEmpty()
+                        ? !image.topics().isEmpty()
+                        : replicaOn(image, node.id()).isPresent())) {
+            return refuse(
+                    Errors.INVALID_REGISTRATION,
+                    "Node " + node.id()
+                            + " hosts partitions, so process.roles must include broker. Reassign them before you remove the role.");
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<Refusal> checkUnregistration(ClusterImage image, int id) {
+        Optional<BrokerImage> node = image.brokers().node(id);
+        if (node.isEmpty()) {
+            return refuse(Errors.BROKER_ID_NOT_REGISTERED, "Broker ID " + id + " is not currently registered");
+        }
+        if (!node.get().fenced()) {
+            return refuse(Errors.INVALID_REQUEST, "Node " + id + " is running. Stop it before you unregister it.");
+        }
+        return replicaOn(image, id)
+                .flatMap(topic -> refuse(
+                        Errors.INVALID_REQUEST,
+                        "Broker " + id + " still has replicas, for example of topic '" + topic
+                                + "'. Reassign them first."));
+    }
+
+    /** The first topic, by name, that has a replica on the broker. */
+    private static Optional<String> replicaOn(ClusterImage image, int id) {
+        return image.topics().values().stream()
+                .filter(topic -> topic.partitionImages().stream()
+                        .anyMatch(partition -> partition.replicas().contains(id)))
+                .map(TopicImage::name)
+                .min(String::compareTo);
+    }
+
+    /** Checks the replicas of one new or reassigned partition. */
+    public static Optional<Refusal> checkReplicas(ClusterImage image, List<Integer> replicas) {
+        if (replicas.isEmpty()) {
+            return refuse(
+                    Errors.INVALID_REPLICA_ASSIGNMENT,
+                    "The manual partition assignment includes an empty replica list.");
+        }
+        if (Set.copyOf(replicas).size() < replicas.size()) {
+            return refuse(
+                    Errors.INVALID_REPLICA_ASSIGNMENT,
+                    "The manual partition assignment " + replicas + " includes a broker more than once.");
+        }
+        return replicas.stream()
+                .filter(id -> !image.brokers().isBroker(id))
+                .findFirst()
+                .flatMap(id -> refuse(
+                        Errors.INVALID_REPLICA_ASSIGNMENT,
+                        "The manual partition assignment includes broker " + id
+                                + ", but no such broker is registered."));
+    }
+
+    public static Optional<Refusal> checkReassignment(ClusterImage image, Reassignment reassignment) {
+        PartitionImage partition = image.partition(reassignment.id()).orElse(null);
+        if (partition == null) {
+            return refuse(Errors.UNKNOWN_TOPIC_OR_PARTITION, "The partition does not exist.");
+        }
+        if (!reassignment.target().isEmpty()) {
+            String topic =
+                    image.topic(reassignment.id().topicId()).orElseThrow().name();
+            return OwnTopics.reserved(topic) && !reassignment.target().equals(partition.replicas())
+                    ? refuse(
+                            Errors.INVALID_TOPIC_EXCEPTION,
+                            "Topic '" + topic + "' holds the state of mirrors, which stays on its node.")
+                    : checkReplicas(image, reassignment.target());
+        }
+        if (!partition.reassigning()) {
+            return refuse(Errors.NO_REASSIGNMENT_IN_PROGRESS, Errors.NO_REASSIGNMENT_IN_PROGRESS.message());
+        }
+        Stream<Integer> complete = partition.isr().isEmpty()
+                ? Stream.concat(partition.elr().stream(), partition.lastKnownElr().stream())
+                : partition.isr().stream();
+        return complete.allMatch(partition.adding()::contains)
+                ? refuse(
+                        Errors.INVALID_REPLICA_ASSIGNMENT,
+                        "The reassignment cannot be cancelled, because none of the original replicas is in sync. Wait until one has caught up.")
+                : Optional.empty();
+    }
+
+    /** Mirrors keep their state in local logs, so they cannot run on several nodes. */
+    static Optional<Refusal> checkMirrorsPossible(ClusterImage image) {
+        return image.brokers().singleNode()
+                ? Optional.empty()
+                : refuse(
+                        Errors.INVALID_REQUEST,
+                        "Mirrors need a cluster of one node, and this cluster has "
+                                + image.brokers().nodes().size() + ". Create the mirror on a single node.");
+    }
+
+    private static Optional<Refusal> refuse(Errors error, String message) {
+        return Optional.of(Refusal.of(error, message));
+    }
+}

@@ -1,0 +1,2 @@
+/** Connections to the other nodes of the cluster. */
+package io.kagami.broker.peer;
