@@ -80,7 +80,9 @@ final class PartitionChange {
             lastKnownElr = minus(minus(replicas, isr), elr);
         }
         logEnds.remove(broker);
-        offline = failure == Failure.OFFLINE ? plus(offline, one) : minus(offline, one);
+// A new epoch makes the leader forget what the replica acknowledged.
+bumped |= failure == Failure.OFFLINE;
+offline = failure == Failure.OFFLINE ? plus(offline, one) : minus(offline, one);
     }
 
     void changeIsr(int proposer, IsrChange change) {
@@ -176,7 +178,7 @@ final class PartitionChange {
         lastKnownElr = minus(lastKnownElr, dropped);
         offline = minus(offline, dropped);
         dropped.forEach(logEnds::remove);
-        bumped = !dropped.isEmpty();
+        bumped |= !dropped.isEmpty();
     }
 
     /** Replaces the ISR. Members that leave it stay eligible if it ends below its minimum. */
@@ -196,19 +198,17 @@ final class PartitionChange {
             lead(isr.get(0));
             return;
         }
-        Optional<Integer> eligible = firstAvailable(elr);
-        if (eligible.isPresent()) {
-            replaceIsr(List.of(eligible.get()));
-            lead(eligible.get());
-            return;
-        }
-        Optional<Integer> best = mostComplete().or(() -> uncleanAllowed ? firstAvailable(replicas) : Optional.empty());
-        if (best.isPresent()) {
+        Optional<Integer> clean = firstAvailable(elr).or(this::mostComplete);
+        Optional<Integer> unclean = uncleanAllowed ? firstAvailable(replicas) : Optional.empty();
+        if (clean.isPresent()) {
+            replaceIsr(List.of(clean.get()));
+            lead(clean.get());
+        } else if (unclean.isPresent()) {
             // Its log is the truth from now on, so the claims of the others end.
-            isr = List.of(best.get());
+            isr = List.of(unclean.get());
             elr = List.of();
             lastKnownElr = List.of();
-            lead(best.get());
+            lead(unclean.get());
         } else if (leader != NO_LEADER) {
             lead(NO_LEADER);
         }

@@ -1,0 +1,51 @@
+package io.kagami.broker.core.replication;
+
+/** What a leader knows of one follower in the current leader epoch. */
+final class FollowerProgress {
+    static final long UNKNOWN = -1;
+
+    private long endOffset = UNKNOWN;
+    private long startOffset = UNKNOWN;
+    private long brokerEpoch = UNKNOWN;
+    private long caughtUpMs;
+    private long lastFetchMs;
+    private long leaderEndAtLastFetch = Long.MAX_VALUE;
+
+    /** A follower gets the full lag time from the start of the epoch. */
+    FollowerProgress(long nowMs) {
+        caughtUpMs = nowMs;
+    }
+
+    void fetched(FollowerFetch fetch, long leaderEnd, long nowMs) {
+        if (fetch.brokerEpoch() < brokerEpoch) {
+            return;
+        }
+        brokerEpoch = fetch.brokerEpoch();
+        endOffset = fetch.offset();
+        startOffset = fetch.startOffset();
+        // Under constant writes a follower is never at the end, but it keeps up if it has all that existed at its previous fetch.
+        if (endOffset >= leaderEnd) {
+            caughtUpMs = nowMs;
+        } else if (endOffset >= leaderEndAtLastFetch) {
+            caughtUpMs = Math.max(caughtUpMs, lastFetchMs);
+        }
+        leaderEndAtLastFetch = leaderEnd;
+        lastFetchMs = nowMs;
+    }
+
+    long endOffset() {
+        return endOffset;
+    }
+
+    long startOffset() {
+        return startOffset;
+    }
+
+    long brokerEpoch() {
+        return brokerEpoch;
+    }
+
+    boolean lags(long nowMs, long lagMaxMs) {
+        return nowMs - caughtUpMs > lagMaxMs;
+    }
+}

@@ -1,0 +1,156 @@
+package io.kagami.broker.core.replication;
+
+import io.kagami.broker.core.cluster.Brokers;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * One replica's part in replication: its watermarks and, while it leads, its followers' progress and the ISR changes that follow from it.
+ * Not thread-safe.
+ *
+ * <p>The high watermark is the lowest log end in the maximal ISR, which includes members that are only proposed: the controller may
+ * already have accepted them.
+ */
+public final class ReplicaState {
+    private final PartitionId id;
+    private final int self;
+    private final Map<Integer, FollowerProgress> followers = new HashMap<>();
+    private CommittedPrefix log;
+    private PartitionImage image;
+    private int minIsr;
+    /** The log end when this replica was elected. An earlier leader may have committed anything below it. */
+    private long electedAtOffset;
+    /** Null unless an ISR change awaits its outcome. */
+    private IsrChange proposed;
+
+    /** {@link #follow} must be called next. */
+    public ReplicaState(PartitionId id, int self, Watermarks committed, long endOffset, long logLastStable) {
+        this.id = id;
+        this.self = self;
+        this.log = new CommittedPrefix(committed, endOffset, logLastStable);
+    }
+
+    public void follow(PartitionImage next, int nextMinIsr, long nowMs) {
+        if (image == null || next.electedEpoch() != image.electedEpoch()) {
+            electedAtOffset = log.endOffset();
+        }
+        if (image == null || next.leaderEpoch() != image.leaderEpoch()) {
+            followers.clear();
+        }
+        if (proposed != null && next.partitionEpoch() != proposed.partitionEpoch()) {
+            proposed = null;
+        }
+        image = next;
+        minIsr = nextMinIsr;
+        if (leads()) {
+            followers.keySet().retainAll(next.replicas());
+            next.replicas().stream()
+                    .filter(replica -> replica != self)
+                    .forEach(replica -> followers.computeIfAbsent(replica, any -> new FollowerProgress(nowMs)));
+            advance();
+        }
+    }
+
+    public boolean leads() {
+        return image.leader() == self;
+    }
+
+    public boolean underMinIsr() {
+        return image.isr().size() < minIsr;
+    }
+
+    public Watermarks watermarks() {
+        return log.watermarks();
+    }
+
+    /** False on a new leader whose high watermark may still be below that of its predecessor. */
+    public boolean watermarksAreCurrent() {
+        return log.watermarks().high() >= electedAtOffset;
+    }
+
+    public void appended(long endOffset, long logLastStable) {
+        log.appended(endOffset, logLastStable);
+        advance();
+    }
+
+    /** The log was truncated, restarted or reopened. */
+    public void replaced(long startOffset, long endOffset, long logLastStable) {
+        log = new CommittedPrefix(log.watermarks().within(startOffset, endOffset, logLastStable), endOffset, logLastStable);
+    }
+
+    /** On a follower whose log is known to match the leader's. */
+    public void onLeaderWatermark(long highWatermark) {
+        log.advanceTo(highWatermark);
+    }
+
+    /** On the leader, for a fetch that does not diverge. */
+    public void onFetch(FollowerFetch fetch, long nowMs) {
+        FollowerProgress follower = followers.get(fetch.replica());
+        if (follower != null && fetch.leaderEpoch() == image.leaderEpoch()) {
+            follower.fetched(fetch, log.endOffset(), nowMs);
+            advance();
+        }
+    }
+
+    private void advance() {
+        if (!leads() || underMinIsr()) {
+            return;
+        }
+        long lowest = log.endOffset();
+        for (Map.Entry<Integer, FollowerProgress> follower : followers.entrySet()) {
+            if (image.isr().contains(follower.getKey()) || (proposed != null && proposed.members().containsKey(follower.getKey()))) {
+                lowest = Math.min(lowest, follower.getValue().endOffset());
+            }
+        }
+        log.advanceTo(lowest);
+    }
+
+    /** The lowest log start offset among the followers on active brokers; Long.MAX_VALUE if there are none. */
+    public long lowestFollowerStart(Brokers brokers) {
+        return followers.entrySet().stream()
+                .filter(follower -> available(follower.getKey(), brokers))
+                .mapToLong(follower -> follower.getValue().startOffset())
+                .min()
+                .orElse(Long.MAX_VALUE);
+    }
+
+    /** The ISR change to propose. The same one is returned until the partition changes or {@link #onIsrChangeDecided} is called. */
+    public Optional<IsrChange> isrChange(Brokers brokers, long nowMs, long lagMaxMs) {
+        if (proposed == null && leads()) {
+            Map<Integer, Long> members = new HashMap<>();
+            members.put(self, brokers.epoch(self));
+            followers.forEach((replica, progress) -> {
+                if (!progress.lags(nowMs, lagMaxMs) && (image.isr().contains(replica) || mayJoin(replica, progress, brokers))) {
+                    members.put(replica, progress.brokerEpoch());
+                }
+            });
+            if (!members.keySet().equals(Set.copyOf(image.isr()))) {
+                proposed = new IsrChange(id, image.partitionEpoch(), Map.copyOf(members));
+            }
+        }
+        return Optional.ofNullable(proposed);
+    }
+
+    private boolean mayJoin(int replica, FollowerProgress progress, Brokers brokers) {
+        return available(replica, brokers)
+                && brokers.epoch(replica) == progress.brokerEpoch()
+                && progress.endOffset() >= Math.max(electedAtOffset, log.watermarks().high());
+    }
+
+    private boolean available(int replica, Brokers brokers) {
+        return brokers.isActive(replica) && !image.offline().contains(replica);
+    }
+
+    /** The record with this change is applied, and {@link #follow} has seen its result. An unknown outcome must be retried instead. */
+    public void onIsrChangeDecided(IsrChange change) {
+        if (change.equals(proposed)) {
+            proposed = null;
+            advance();
+        }
+    }
+}
