@@ -1,5 +1,9 @@
 package io.kagami.broker.partition;
 
+import java.util.function.ToLongFunction;
+import io.kagami.broker.core.replication.Watermarks;
+import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.log.Appended;
 import io.kagami.log.LogOptions;
 import io.kagami.log.LogView;
@@ -34,14 +38,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A partition with its log on this broker. Fields are written by the loop alone and read by anyone. */
-final class LocalPartition implements Partition {
+final class LocalPartition implements Replica {
     private static final Logger LOG = LoggerFactory.getLogger(LocalPartition.class);
 
     private final String topic;
     private final Uuid topicId;
     private final int number;
     private final PartitionQueue loop;
+    /** Consumers, which wait for the high watermark. */
     private final FetchWaiters waiters = new FetchWaiters();
+    /** Followers, which wait for the log end. */
+    private final FetchWaiters followers = new FetchWaiters();
+
+    private final ReplicaRole role;
     private volatile PartitionLog log;
     /** Who may append when the log can be used. */
     private volatile Mode mode;
@@ -71,8 +80,7 @@ final class LocalPartition implements Partition {
             PartitionLog log,
             Mode mode,
             String mirror,
-            int leaderEpoch,
-            TopicRules rules) {
+            int leaderEpoch, TopicRules rules, LocalNode node) {
         this.topic = topic;
         this.topicId = topicId;
         this.number = number;
@@ -84,6 +92,7 @@ final class LocalPartition implements Partition {
         this.leaderEpoch = leaderEpoch;
         this.lastEpochOnline = leaderEpoch;
         this.rules = rules;
+this.role = new ReplicaRole(new PartitionId(topicId, number), topic + "-" + number, node, waiters::passed);
     }
 
     @Override
@@ -149,7 +158,61 @@ final class LocalPartition implements Partition {
 
     @Override
     public long highWatermark() {
-        return view().endOffset();
+        return watermarks(view()).high();
+    }
+
+    @Override
+    public Watermarks watermarks(LogView view) {
+        return role.watermarks(view);
+    }
+
+    @Override
+    public boolean watermarksAreCurrent() {
+        return role.watermarksAreCurrent();
+    }
+
+    @Override
+    public ReplicaRole role() {
+        return role;
+    }
+
+    @Override
+    public int tenure() {
+        return role.tenure();
+    }
+
+    @Override
+    public boolean underMinIsr() {
+        return role.underMinIsr();
+    }
+
+    @Override
+    public CompletionStage<Void> committed(int tenure, long endOffset, long timeoutMs) {
+        return role.committed(tenure, endOffset, timeoutMs);
+    }
+
+    @Override
+    public CompletionStage<Void> replicate(LeaderResponse response) {
+        return onLoop(() -> {
+                    refuseIfOffline();
+                    if (response.leaderEpoch() == leaderEpoch && response.fetchOffset() == log.view().endOffset()) {
+                        response.applyTo(log, role);
+                    }
+                    return log.flushDue() ? flushed() : CompletableFuture.<Void>completedFuture(null);
+                })
+                .thenCompose(flush -> flush);
+    }
+
+    /** On the loop, after an append of this broker's own. */
+    private void announceAppend() {
+        LogView view = log.view();
+        followers.passed(view.endOffset());
+        role.appended(view);
+    }
+
+    private void wakeAll() {
+        waiters.wakeAll();
+        followers.wakeAll();
     }
 
     @Override
@@ -210,7 +273,7 @@ final class LocalPartition implements Partition {
                     return null;
                 }
                 Appended appended = log.append(batches, leaderEpoch);
-                waiters.passed(appended.endOffset());
+                announceAppend();
                 return appended;
             });
             written.whenComplete((appended, failure) -> {
@@ -263,8 +326,10 @@ final class LocalPartition implements Partition {
         if (deleted) {
             throw new UnknownTopicOrPartitionException(this + " has been deleted");
         }
-        if (offline) {
-            throw new KafkaStorageException(this + " is offline: " + trouble());
+        if (role.tenure() == NOT_LEADER) {
+            throw role.notLeader();
+        }
+        if (offline) { throw new KafkaStorageException(this + " is offline: " + trouble());
         }
         if (mode == Mode.MIRRORED) {
             throw new InvalidRequestException("Topic " + topic + " is read-only: it is mirrored by the cluster mirror "
@@ -296,7 +361,7 @@ final class LocalPartition implements Partition {
             }
 
             common = appended.endOffset();
-            waiters.passed(appended.endOffset());
+            announceAppend();
             if (log.flushDue()) {
                 flushed(); // nobody is told that it is safe: the source still has it
             }
@@ -338,7 +403,7 @@ final class LocalPartition implements Partition {
                         "offset " + before + " of " + this + ", which ends at " + highWatermark());
             }
             log.deleteBelow(before);
-            waiters.wakeAll();
+            wakeAll();
             return log.view().startOffset();
         });
     }
@@ -392,7 +457,7 @@ final class LocalPartition implements Partition {
             refuseUnlessClosed(epoch);
             List<ProducerEntry> aborted = log.abortOpen(epoch);
             Failpoint.reached("stop:aborts-written");
-            waiters.passed(log.view().endOffset());
+            announceAppend();
             return aborted.stream()
                     .map(each -> new AbortedTransaction(each.producerId(), each.epoch(), each.firstOffset()))
                     .toList();
@@ -405,7 +470,7 @@ final class LocalPartition implements Partition {
             refuseUnlessClosed(epoch);
             log.resetProducers(epoch);
             Failpoint.reached("stop:reset-written");
-            waiters.passed(log.view().endOffset());
+            announceAppend();
             return new Reset(position(), log.view().maxProducerId());
         });
     }
@@ -422,28 +487,37 @@ final class LocalPartition implements Partition {
 
     @Override
     public Runnable onChange(long offset, Runnable wake) {
-        Runnable cancel = waiters.add(offset, wake);
+        return await(waiters, offset, wake, view -> watermarks(view).high());
+    }
+
+    @Override
+    public Runnable onAppend(long offset, Runnable wake) {
+        return await(followers, offset, wake, LogView::endOffset);
+    }
+
+    private Runnable await(FetchWaiters among, long offset, Runnable wake, ToLongFunction<LogView> limit) {
+        Runnable cancel = among.add(offset, wake);
         PartitionLog current = log;
-        // an append between the caller's look and its registration must not be missed
-        if (deleted || current == null || current.offline() || current.view().endOffset() > offset) {
-            waiters.passed(
-                    current == null || deleted || current.offline()
-                            ? Long.MAX_VALUE
-                            : current.view().endOffset());
+        // A change between the caller's read and its registration must not be missed.
+        boolean gone = deleted || current == null || current.offline() || role.tenure() == NOT_LEADER;
+        long reached = gone ? Long.MAX_VALUE : limit.applyAsLong(current.view());
+        if (reached > offset) {
+            among.passed(reached);
         }
         return cancel;
     }
 
     /** The image says something new about this partition. Mode is null when it says nothing new about that. */
-    void follow(Mode wanted, String mirrorName, int epoch, TopicRules newRules) {
+    void follow(Mode wanted, String mirrorName, PartitionImage image, int minIsr, TopicRules newRules) {
         assert loop.inLoop();
         mirror = mirrorName;
         rules = newRules;
-        leaderEpoch = Math.max(leaderEpoch, epoch);
+        leaderEpoch = Math.max(leaderEpoch, image.leaderEpoch());
+        role.follow(image, minIsr, offline ? null : log.view());
         if (wanted != null) {
             switchTo(wanted);
         }
-        waiters.wakeAll();
+        wakeAll();
     }
 
     /**
@@ -484,18 +558,19 @@ final class LocalPartition implements Partition {
     void markDeleted() {
         assert loop.inLoop();
         deleted = true;
-        waiters.wakeAll();
+role.resign();
+        wakeAll();
     }
 
     int waiting() {
-        return waiters.size();
+        return waiters.size() + followers.size();
     }
 
     private CompletionStage<Position> change(Runnable work) {
         return onLoop(() -> {
             refuseIfOffline();
             work.run();
-            waiters.wakeAll();
+            wakeAll();
             return position();
         });
     }
@@ -557,7 +632,8 @@ final class LocalPartition implements Partition {
             lastEpochOnline = leaderEpoch;
             offline = true;
             log.retire();
-            waiters.wakeAll();
+role.onStorageFailure();
+            wakeAll();
         }
     }
 
@@ -583,7 +659,8 @@ final class LocalPartition implements Partition {
         } else if (found != null && !found.offline()) {
             found.reconfigure(options);
             log = found;
-            offline = false;
+role.replaced(found.view());
+offline = false;
             int renewed = renewals + 1; // one writer
             renewals = renewed;
             LOG.info(
@@ -591,7 +668,7 @@ final class LocalPartition implements Partition {
                     this,
                     found.view().startOffset(),
                     found.view().endOffset());
-            waiters.wakeAll();
+            wakeAll();
         } else if (found != null) {
             log = found; // still offline, perhaps for another reason
         }

@@ -1,5 +1,6 @@
 package io.kagami.broker.partition;
 
+import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.log.Appended;
 import io.kagami.log.LogView;
 import io.kagami.log.core.ProducerEntry;
@@ -63,9 +64,19 @@ public interface Partition {
     /** The end of the committed records, exclusive. With one replica it is the log end. */
     long highWatermark();
 
+    /** How far consumers may read in a view that was taken before this call. */
+    default Watermarks watermarks(LogView view) {
+        return new Watermarks(view.endOffset(), view.lastStableOffset());
+    }
+
+    /** False on a new leader until its high watermark is certain not to be below the previous leader's. */
+    default boolean watermarksAreCurrent() {
+        return true;
+    }
+
     /** Every transaction that began below this offset has a committed marker. At most the high watermark. */
     default long lastStableOffset() {
-        return view().lastStableOffset();
+        return watermarks(view()).lastStable();
     }
 
     /**
@@ -169,6 +180,6 @@ public interface Partition {
     /** Appends the end of all producer state unless the log ends in one of this epoch, and forces it. As {@link #abortOpen}. */
     CompletionStage<Reset> resetProducers(int leaderEpoch);
 
-    /** Runs once on some thread when the log end passes {@code offset} or anything else a fetch waits for changes; returns a cancel. */
+    /** Runs once on some thread when the high watermark passes {@code offset} or anything else a fetch waits for changes; returns a cancel. */
     Runnable onChange(long offset, Runnable wake);
 }

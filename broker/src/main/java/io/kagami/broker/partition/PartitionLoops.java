@@ -43,7 +43,12 @@ public final class PartitionLoops implements AutoCloseable {
         }
     }
 
-    /** The queued tasks of all loops. */
+    /** How long the slowest current task has been running. */
+long blockedMs() {
+return all.stream().mapToLong(PartitionLoop::busyMs).max().orElse(0);
+}
+
+/** The queued tasks of all loops. */
     public int queued() {
         return all.stream().mapToInt(PartitionLoop::queued).sum();
     }

@@ -1,5 +1,9 @@
 package io.kagami.broker.partition;
 
+import io.kagami.broker.core.cluster.ReplicationChange.Failure;
+import io.kagami.broker.core.cluster.ReplicationPolicy;
+import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.ClusterState;
@@ -51,6 +55,7 @@ public final class PartitionTable implements Partitions {
     private final PartitionLoops loops;
     private final BiFunction<String, Map<String, String>, LogOptions> logOptions;
     private final Supplier<Map<String, String>> topicDefaults;
+    private final LocalNode node;
     private final CleaningGate cleaning = new CleaningGate();
     private volatile Tables tables = new Tables(Map.of(), Map.of());
     private volatile ClusterImage image = ClusterState.EMPTY;
@@ -68,6 +73,12 @@ public final class PartitionTable implements Partitions {
             PartitionLoops loops,
             BiFunction<String, Map<String, String>, LogOptions> logOptions,
             Supplier<Map<String, String>> topicDefaults) {
+        this(directory, loops, logOptions, topicDefaults, LocalNode.UNREGISTERED);
+    }
+
+    public PartitionTable(LogDirectory directory, PartitionLoops loops, BiFunction<String, Map<String, String>, LogOptions> logOptions,
+            Supplier<Map<String, String>> topicDefaults, LocalNode node) {
+        this.node = node;
         this.directory = directory;
         this.loops = loops;
         this.logOptions = logOptions;
@@ -76,7 +87,20 @@ public final class PartitionTable implements Partitions {
 
     @Override
     public Optional<Partition> get(String topic, int partition) {
-        return Optional.ofNullable(tables.byName.get(new LogName(topic, partition)));
+        return ifLeader(tables.byName.get(new LogName(topic, partition)));
+    }
+
+    private static Optional<Partition> ifLeader(Partition replica) {
+        return replica == null || replica.tenure() == Partition.NOT_LEADER ? Optional.empty() : Optional.of(replica);
+    }
+
+    /** How long the slowest current task of a partition loop has been running. */
+public long blockedMs() {
+return loops.blockedMs();
+}
+
+public List<Replica> replicas() {
+        return List.copyOf(tables.byName.values());
     }
 
     @Override
@@ -101,7 +125,7 @@ public final class PartitionTable implements Partitions {
 
     @Override
     public Optional<Partition> get(Uuid topicId, int partition) {
-        return Optional.ofNullable(tables.byId.get(new Key(topicId, partition)));
+        return ifLeader(tables.byId.get(new Key(topicId, partition)));
     }
 
     @Override
@@ -134,8 +158,8 @@ public final class PartitionTable implements Partitions {
         List<LocalPartition> gone = new ArrayList<>();
         for (TopicImage old : before.topics().values()) {
             TopicImage now = after.topics().get(old.name());
-            if (now == null || !now.id().equals(old.id())) {
-                remove(old, byName, gone);
+            if (!old.equals(now)) {
+                remove(old, now, byName, gone);
             }
         }
         if (!gone.isEmpty()) {
@@ -144,20 +168,45 @@ public final class PartitionTable implements Partitions {
             await(work);
             work.clear();
         }
-        createTogether(before, after, starting);
+        Set<LogName> lost = starting && !after.brokers().singleNode() ? missingLogs(after) : Set.of();
+createTogether(before, after, starting);
         Map<LogName, LocalPartition> made = new java.util.concurrent.ConcurrentHashMap<>();
         for (TopicImage topic : after.topics().values()) {
             TopicImage old = before.topics().get(topic.name());
             boolean same = old != null && old.id().equals(topic.id());
-            if (!same || !old.equals(topic) || !before.brokerConfigs().equals(after.brokerConfigs())) {
+            if (!same || !old.equals(topic) || !before.brokerConfigs().equals(after.brokerConfigs()) || !before.policy(old).equals(after.policy(topic))) {
                 adapt(topic, same ? old : null, before, after, starting, made, work);
             }
         }
         await(work);
+        if (starting && !after.brokers().singleNode()) {
+            made.forEach((name, partition) -> partition.role()
+                    .damaged(lost.contains(name) ? Failure.LOST : directory.stoppedCleanly(name) ? null : Failure.RECOVERED));
+        }
         if (!made.isEmpty()) {
             byName.putAll(made);
             publish(byName);
         }
+    }
+
+    private Set<LogName> missingLogs(ClusterImage image) {
+        Set<LogName> missing = hosted(image);
+        missing.removeIf(name -> directory.get(name)
+                .filter(log -> log.offline() || log.topicId().equals(toJava(image.topics().get(name.topic()).id())))
+                .isPresent());
+        return missing;
+    }
+
+    private Set<LogName> hosted(ClusterImage image) {
+        Set<LogName> names = new HashSet<>();
+        for (TopicImage topic : image.topics().values()) {
+            for (int i = 0; i < topic.partitions(); i++) {
+                if (topic.partition(i).hostedBy(node.id())) {
+                    names.add(new LogName(topic.name(), i));
+                }
+            }
+        }
+        return names;
     }
 
     /** Logs of new topics share what creating costs, and no partition loop waits for the disk. What fails here is tried again alone. */
@@ -174,7 +223,7 @@ public final class PartitionTable implements Partitions {
             LogOptions options = logOptions.apply(topic.name(), topic.configs());
             for (int i = 0; i < topic.partitions(); i++) {
                 LogName name = new LogName(topic.name(), i);
-                if (!tables.byName.containsKey(name) && directory.get(name).isEmpty()) {
+                if (topic.partition(i).hostedBy(node.id()) && !tables.byName.containsKey(name) && directory.get(name).isEmpty()) {
                     wanted.add(new NewLog(name, toJava(topic.id()), options));
                 }
             }
@@ -190,9 +239,11 @@ public final class PartitionTable implements Partitions {
         tables = new Tables(Map.copyOf(byName), Map.copyOf(byId));
     }
 
-    private static void remove(TopicImage old, Map<LogName, LocalPartition> byName, List<LocalPartition> gone) {
+    /** Takes out the replicas of a topic that was deleted, or that were reassigned to other brokers. */
+    private void remove(TopicImage old, TopicImage now, Map<LogName, LocalPartition> byName, List<LocalPartition> gone) {
+        boolean deleted = now == null || !now.id().equals(old.id()) || now.incarnation() != old.incarnation();
         for (int i = 0; i < old.partitions(); i++) {
-            LocalPartition partition = byName.remove(new LogName(old.name(), i));
+            LocalPartition partition = deleted || !now.partition(i).hostedBy(node.id()) ? byName.remove(new LogName(old.name(), i)) : null;
             if (partition != null) {
                 gone.add(partition);
             }
@@ -213,8 +264,8 @@ public final class PartitionTable implements Partitions {
      * Follows no further change, and waits for the one that is being followed; the partitions stay. To be called before the loops end: what
      * the metadata takes up later is followed at the next start.
      */
-    public synchronized void close() {
-        closed = true;
+    public synchronized void close() { closed = true;
+tables.byName.values().forEach(each -> each.role().stopWaiting());
     }
 
     /** Creates what is missing and tells what exists. {@code old} is null when the topic (this incarnation of it) is new here. */
@@ -227,11 +278,17 @@ public final class PartitionTable implements Partitions {
             Map<LogName, LocalPartition> made,
             List<CompletableFuture<Void>> work) {
         TopicRules rules = TopicRules.of(topic.configs(), topicDefaults.get());
-        boolean reconfigured = old == null
+        ReplicationPolicy policy = after.policy(topic);
+boolean reconfigured = old == null
                 || !old.configs().equals(topic.configs())
                 || !before.brokerConfigs().equals(after.brokerConfigs());
         for (int i = 0; i < topic.partitions(); i++) {
             int number = i;
+            PartitionImage assignment = topic.partition(number);
+            if (!assignment.hostedBy(node.id())) {
+                continue;
+            }
+            int minIsr = policy.minIsr(assignment);
             Mode mode = modeOf(topic, after);
             LocalPartition existing = tables.byName.get(new LogName(topic.name(), number));
             if (existing == null) {
@@ -240,21 +297,22 @@ public final class PartitionTable implements Partitions {
                 work.add(run(loop, () -> {
                     LocalPartition created =
                             open(topic, number, loop, mode == null ? stopping(topic, number) : mode, rules, starting);
-                    place(created);
+                    created.follow(null, topic.mirror(), assignment, minIsr, rules);
+place(created);
                     made.put(new LogName(topic.name(), number), created);
                 }));
                 continue;
             }
             Mode modeBefore = old == null || number >= old.partitions() ? null : modeOf(old, before);
             Mode change = mode == modeBefore ? null : mode;
-            int epoch = topic.leaderEpochs().get(number);
+            
             // a change of many topics says nothing new to most partitions
             if (change != null
-                    || epoch != existing.leaderEpoch()
+                    || !assignment.equals(existing.role().image()) || minIsr != existing.role().minIsr()
                     || reconfigured
                     || !Objects.equals(topic.mirror(), old.mirror())) {
                 work.add(onLoop(existing, () -> {
-                    existing.follow(change, topic.mirror(), epoch, rules);
+                    existing.follow(change, topic.mirror(), assignment, minIsr, rules);
                     if (reconfigured) {
                         existing.upkeep(log -> log.reconfigure(logOptions.apply(topic.name(), topic.configs())));
                     }
@@ -300,7 +358,7 @@ public final class PartitionTable implements Partitions {
         return partition(topic, number, loop, log, mode, rules);
     }
 
-    private static LocalPartition partition(
+    private LocalPartition partition(
             TopicImage topic, int number, PartitionQueue loop, PartitionLog log, Mode mode, TopicRules rules) {
         return new LocalPartition(
                 topic.name(),
@@ -310,8 +368,7 @@ public final class PartitionTable implements Partitions {
                 log,
                 mode,
                 topic.mirror(),
-                topic.leaderEpochs().get(number),
-                rules);
+                topic.partition(number).leaderEpoch(), rules, node);
     }
 
     /** Null of a topic that is to be stopped: the stop sequence opens each partition when it has ended there, and nobody else. */
@@ -361,12 +418,14 @@ public final class PartitionTable implements Partitions {
      * start. By it readers that had seen those records learn where the log went back (KIP-320), though it may be longer than before by then. What a mirror lost
      * comes again, and its readers wait for it.
      *
+     * <p>With several nodes, the registration and its elections do this instead.
+     *
      * @return ends when the metadata has the epochs, and they hold here
      */
     public CompletionStage<?> begin(Epochs raising) {
         epochs = raising;
         List<LeaderEpochRaised> raises = tables.byName.entrySet().stream()
-                .filter(each -> !directory.stoppedCleanly(each.getKey()) && !isMirrored(each.getValue()))
+                .filter(each -> !directory.stoppedCleanly(each.getKey()) && !isMirrored(each.getValue()) && image.brokers().singleNode())
                 .map(each -> nextEpoch(each.getValue()))
                 .toList();
         return raises.isEmpty() ? CompletableFuture.completedFuture(null) : raising.raise(raises);
@@ -387,21 +446,27 @@ public final class PartitionTable implements Partitions {
         return new LeaderEpochRaised(partition.topicId(), partition.partition(), partition.leaderEpoch() + 1);
     }
 
-    /** Logs that the metadata does not know are kept, under another name: deleting is for topics that were deleted. */
+    /**
+     * Logs that the metadata does not know are kept under another name. Those that were deleted or reassigned while this node of a cluster
+     * was down are deleted.
+     */
     private void setAsideStrangers(ClusterImage image) {
-        Set<LogName> known = new HashSet<>();
-        for (TopicImage topic : image.topics().values()) {
-            for (int i = 0; i < topic.partitions(); i++) {
-                known.add(new LogName(topic.name(), i));
-            }
-        }
+        Set<LogName> known = hosted(image);
         for (PartitionLog log : List.copyOf(directory.logs())) {
-            if (!known.contains(log.name()) && !log.offline()) {
-                try {
-                    setAside(log.name(), "is of no topic that the metadata knows");
-                } catch (StorageFault e) {
-                    LOG.error("the unknown log {} cannot be set aside: {}", log.name(), e.getMessage(), e);
+            try {
+                if (log.offline()) {
+                    continue;
                 }
+                Uuid id = fromJava(log.topicId());
+                boolean reassigned = !known.contains(log.name()) && image.partition(new PartitionId(id, log.name().partition())).isPresent();
+                if (!image.brokers().singleNode() && (reassigned || image.retired().containsKey(id))) {
+                    directory.delete(log.name());
+                    LOG.info("Deleted the log of {}, which this broker no longer hosts", log.name());
+                } else if (!known.contains(log.name())) {
+                    setAside(log.name(), "is of no topic that the metadata knows");
+                }
+            } catch (StorageFault e) {
+                LOG.error("the unknown log {} cannot be set aside: {}", log.name(), e.getMessage(), e);
             }
         }
     }
@@ -451,7 +516,12 @@ public final class PartitionTable implements Partitions {
             boolean offline = each.mode() == Mode.OFFLINE;
             boolean lost = found == null && offline && complete;
             boolean returns = lost || (found != null && offline && !found.offline());
-            if (returns && !each.beginsAnew() && !isMirrored(each)) {
+            if (returns && !image.brokers().singleNode()) {
+                // The cluster must know of the failure first, or it would trust records that recovery has removed.
+                if (each.role().image().offline().contains(node.id())) {
+                    bringTogetherSoon(each, lost);
+                }
+            } else if (returns && !each.beginsAnew() && !isMirrored(each)) {
                 back.put(each, lost);
             } else if (returns || each.outOfStep(found)) {
                 bringTogetherSoon(each, lost);
@@ -491,7 +561,8 @@ public final class PartitionTable implements Partitions {
         if (found == null && lost) {
             try {
                 found = directory.create(name, toJava(partition.topicId()), options);
-                LOG.warn("{} begins anew: its log is in none of the data directories", partition);
+                partition.role().damaged(Failure.LOST);
+LOG.warn("{} begins anew: its log is in none of the data directories", partition);
             } catch (StorageFault e) {
                 LOG.warn("{} stays offline: {}", partition, e.getMessage());
             }

@@ -1,5 +1,6 @@
 package io.kagami.broker.api.admin;
 
+import io.kagami.broker.partition.Replica;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.net.Session;
@@ -30,8 +31,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * DeleteRecords 0-2. Each partition stands for itself; one that is named twice is taken as it was named last, as in Apache Kafka. A mirrored
- * partition follows the source's log start and is refused with INVALID_REQUEST. With one replica there is nobody to wait for, so the request's
- * time-out is not used.
+ * partition follows the source's log start and is refused with INVALID_REQUEST. The response waits until the followers on active brokers
+ * have deleted the records too.
  */
 public final class DeleteRecordsHandler implements Handler {
     private static final Logger LOG = LoggerFactory.getLogger(DeleteRecordsHandler.class);
@@ -45,7 +46,8 @@ public final class DeleteRecordsHandler implements Handler {
     @Override
     public CompletionStage<ApiMessage> handle(Request request, Session session) {
         Map<String, Map<Integer, Long>> asked = new LinkedHashMap<>();
-        for (DeleteRecordsTopic topic : ((DeleteRecordsRequestData) request.body()).topics()) {
+        DeleteRecordsRequestData body = (DeleteRecordsRequestData) request.body();
+for (DeleteRecordsTopic topic : body.topics()) {
             for (DeleteRecordsPartition partition : topic.partitions()) {
                 asked.computeIfAbsent(topic.name(), name -> new LinkedHashMap<>())
                         .put(partition.partitionIndex(), partition.offset());
@@ -61,22 +63,25 @@ public final class DeleteRecordsHandler implements Handler {
                         .setPartitionIndex(number)
                         .setLowWatermark(-1);
                 topic.partitions().add(answer);
-                pending.add(delete(name, offset, answer));
+                pending.add(delete(name, offset, body.timeoutMs(), answer));
             });
         });
         return CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> response);
     }
 
-    private CompletableFuture<?> delete(String topic, long offset, DeleteRecordsPartitionResult answer) {
+    private CompletableFuture<?> delete(String topic, long offset, int timeoutMs, DeleteRecordsPartitionResult answer) {
         Optional<Partition> found = partitions.get(topic, answer.partitionIndex());
         if (found.isEmpty() || OwnTopics.contains(topic)) {
-            Errors error = found.isEmpty() ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.INVALID_TOPIC_EXCEPTION;
+            Errors error = found.isEmpty() ? partitions.absence(topic, answer.partitionIndex()) : Errors.INVALID_TOPIC_EXCEPTION;
             answer.setErrorCode(error.code());
             return CompletableFuture.completedFuture(null);
         }
         return found.get()
                 .deleteRecords(offset)
+                .thenCompose(start -> found.get() instanceof Replica replica
+                        ? replica.role().startReplicated(start, timeoutMs).thenApply(done -> start)
+                        : CompletableFuture.completedFuture(start))
                 .handle((start, failure) -> {
                     if (failure == null) {
                         answer.setLowWatermark(start);

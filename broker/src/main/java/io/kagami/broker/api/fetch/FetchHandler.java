@@ -1,5 +1,7 @@
 package io.kagami.broker.api.fetch;
 
+import io.kagami.broker.replication.ReplicationThrottle;
+import io.kagami.broker.partition.Replica;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.fetch.FetchReader.Found;
 import io.kagami.broker.api.fetch.FetchSessions.Turn;
@@ -45,8 +47,8 @@ import org.apache.kafka.common.protocol.Errors;
  * and lists aborted transactions. An error of any partition, or enough bytes, answers at once; else the answer waits for an append or
  * for the client's time. Records leave as ranges of the segment files.
  *
- * <p>Not here: followers (replica id 0 or more) are no replicas of anything on this broker and are refused; no throttling; no rack-aware
- * replica choice; batches are never converted to an older format.
+ * <p>Consumers read up to the high watermark, and only from the leader. Followers read up to the log end. Batches are never converted to an
+ * older format.
  */
 public final class FetchHandler implements Handler {
     private static final byte READ_COMMITTED = 1;
@@ -59,7 +61,8 @@ public final class FetchHandler implements Handler {
     public record Here(int nodeId, String host, int port) {}
 
     private final FetchReader reader;
-    private final FetchSessions sessions;
+    private final ReplicationThrottle throttle;
+private final FetchSessions sessions;
     private final Timer timer;
     private final int bytesMax;
     private final Function<String, Here> here;
@@ -80,6 +83,11 @@ public final class FetchHandler implements Handler {
             int sessionSlots,
             Function<String, Here> here,
             InstantSource clock) {
+        this(partitions, timer, bytesMax, sessionSlots, here, clock, ReplicationThrottle.NONE);
+    }
+
+    public FetchHandler(Partitions partitions, Timer timer, int bytesMax, int sessionSlots, Function<String, Here> here, InstantSource clock, ReplicationThrottle throttle) {
+        this.throttle = throttle;
         this.reader = new FetchReader(partitions);
         this.sessions = new FetchSessions(sessionSlots, clock, new Random());
         this.timer = timer;
@@ -97,10 +105,13 @@ public final class FetchHandler implements Handler {
         }
         int replica =
                 request.version() >= REPLICA_STATE_FROM ? body.replicaState().replicaId() : body.replicaId();
-        if (replica >= 0) {
-            return CompletableFuture.completedFuture(turn.answer(refuseFollower(turn, request.version(), session)));
+        if (replica >= 0 && !session.access().checkOnCluster(AclOperation.CLUSTER_ACTION)) {
+            Map<Wanted, PartitionData> denied = new LinkedHashMap<>();
+            turn.partitions().forEach(wanted -> denied.put(wanted, FetchReader.denied(wanted).data()));
+            return CompletableFuture.completedFuture(turn.answer(denied));
         }
-        Waiting waiting = new Waiting(request.version(), body, turn, session);
+        FollowerReader follower = replica < 0 ? null : new FollowerReader(reader, throttle, replica, body.replicaState().replicaEpoch());
+        Waiting waiting = new Waiting(request.version(), body, turn, session, follower);
         waiting.look();
         return waiting.answer;
     }
@@ -124,22 +135,6 @@ public final class FetchHandler implements Handler {
         parked.forEach(Waiting::wake);
     }
 
-    /** As Apache Kafka answers a replica that is not assigned. */
-    private Map<Wanted, PartitionData> refuseFollower(Turn turn, short version, Session session) {
-        Map<Wanted, PartitionData> all = new LinkedHashMap<>();
-        boolean isBroker = session.access().checkOnCluster(AclOperation.CLUSTER_ACTION);
-        for (Wanted wanted : turn.partitions()) {
-            Errors error =
-                    wanted.currentLeaderEpoch() >= 0 ? Errors.UNKNOWN_LEADER_EPOCH : Errors.NOT_LEADER_OR_FOLLOWER;
-            Found refused = isBroker ? reader.refused(wanted, error) : FetchReader.denied(wanted);
-            if (version >= LEADER_HINT_FROM) {
-                hintLeader(refused, here.apply(session.listener()));
-            }
-            all.put(wanted, refused.data());
-        }
-        return all;
-    }
-
     /**
      * A client whose epoch does not fit learns the right one without asking for metadata (KIP-951).
      *
@@ -147,8 +142,7 @@ public final class FetchHandler implements Handler {
      */
     private static boolean hintLeader(Found found, Here address) {
         short error = found.data().errorCode();
-        if (found.partition() == null
-                || (error != Errors.FENCED_LEADER_EPOCH.code() && error != Errors.NOT_LEADER_OR_FOLLOWER.code())) {
+        if (found.partition() == null || found.partition().tenure() == Partition.NOT_LEADER || (error != Errors.FENCED_LEADER_EPOCH.code() && error != Errors.NOT_LEADER_OR_FOLLOWER.code())) {
             return false;
         }
         found.data()
@@ -163,15 +157,19 @@ public final class FetchHandler implements Handler {
         private final short version;
         private final Turn turn;
         private final Session session;
-        private final boolean committed;
+        /** Null for a consumer. */
+private final FollowerReader follower;
+
+private final boolean committed;
         private final int limit;
         private final int bytesMin;
         private final long deadlineMs;
         private final CompletableFuture<ApiMessage> answer = new CompletableFuture<>();
         private volatile Round round;
 
-        Waiting(short version, FetchRequestData body, Turn turn, Session session) {
-            this.version = version;
+        Waiting(short version, FetchRequestData body, Turn turn, Session session, FollowerReader follower) {
+this.follower = follower;
+this.version = version;
             this.turn = turn;
             this.session = session;
             this.committed = body.isolationLevel() == READ_COMMITTED;
@@ -187,8 +185,8 @@ public final class FetchHandler implements Handler {
             long bytes = 0;
             boolean enough = turn.partitions().isEmpty();
             for (Wanted wanted : turn.partitions()) {
-                long left = Math.min(wanted.bytesMax(), limit - bytes);
-                Found each = reader.read(wanted, readable, committed, (int) Math.max(0, left), bytes == 0);
+                int left = (int) Math.max(0, Math.min(wanted.bytesMax(), limit - bytes));
+                Found each = follower == null ? reader.read(wanted, readable, committed, left, bytes == 0) : follower.read(wanted, round == null, left, bytes == 0);
                 found.add(each);
                 bytes += each.bytes();
                 enough |= each.atOnce();
@@ -226,7 +224,7 @@ public final class FetchHandler implements Handler {
             FetchResponseData.NodeEndpointCollection endpoints = new FetchResponseData.NodeEndpointCollection();
             for (int i = 0; i < found.size(); i++) {
                 Found each = found.get(i);
-                if (version >= LEADER_HINT_FROM && hintLeader(each, here.apply(session.listener()))) {
+                if (version >= LEADER_HINT_FROM && hintLeader(each, here.apply(session.listener())) && follower == null) {
                     nameLeader(endpoints);
                 }
                 data.put(turn.partitions().get(i), each.data());
@@ -257,7 +255,7 @@ public final class FetchHandler implements Handler {
                 timeout = timer.newTimeout(ignored -> wake(), ms, TimeUnit.MILLISECONDS);
                 for (Found each : found) {
                     Partition partition = each.partition();
-                    cancels.add(partition.onChange(each.end(), this::wake));
+                    cancels.add(follower != null && partition instanceof Replica replica ? replica.onAppend(each.end(), this::wake) : partition.onChange(each.end(), this::wake));
                 }
             }
 

@@ -1,5 +1,7 @@
 package io.kagami.broker.api.fetch;
 
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.broker.api.fetch.FetchSessions.Named;
 import io.kagami.broker.api.fetch.FetchSessions.Wanted;
 import io.kagami.broker.partition.Partition;
@@ -40,7 +42,7 @@ final class FetchReader {
      *
      * @param bytes of records
      * @param more whether the log goes on behind these bytes, so that waiting for an append has no point; ask before they are released
-     * @param end the log end that was seen, or -1: where to wait for news
+     * @param end the high watermark that was seen, for a follower the log end, or -1: where to wait for news
      */
     record Found(PartitionData data, Partition partition, int bytes, BooleanSupplier more, long end) {
         /** Answers without waiting. */
@@ -70,9 +72,7 @@ final class FetchReader {
         // The topic is checked before the partition, so that a denied client cannot tell whether either exists.
         String topic = key.topic() != null
                 ? key.topic()
-                : found.or(() -> partitions.get(key.topicId(), 0))
-                        .map(Partition::topic)
-                        .orElse(null);
+                : found.map(Partition::topic).or(() -> partitions.image().topic(key.topicId()).map(TopicImage::name)).orElse(null);
         if (topic != null && !readable.test(topic)) {
             return denied(wanted);
         }
@@ -110,41 +110,30 @@ final class FetchReader {
         return denied;
     }
 
-    private Optional<Partition> find(Named key) {
+    Optional<Partition> find(Named key) {
         return key.topic() == null
                 ? partitions.get(key.topicId(), key.partition())
                 : partitions.get(key.topic(), key.partition());
     }
 
-    /** The answer to a fetch that is not even tried. */
-    Found refused(Wanted wanted, Errors error) {
-        return failed(wanted, find(wanted.key()).orElse(null), error);
-    }
-
-    /** An id that exists with a partition number that does not is the other error. */
     private Errors unknown(Named key) {
-        if (key.topic() != null) {
-            return Errors.UNKNOWN_TOPIC_OR_PARTITION;
-        }
-        boolean topicExists = !key.topicId().equals(Uuid.ZERO_UUID)
-                && partitions.get(key.topicId(), 0).isPresent();
-        return topicExists ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.UNKNOWN_TOPIC_ID;
+        return key.topic() == null ? partitions.absence(key.topicId(), key.partition()) : partitions.absence(key.topic(), key.partition());
     }
 
     private static Found readLog(
             Wanted wanted, Partition partition, boolean committed, int bytesMax, boolean atLeastOne)
             throws IOException {
         LogView view = partition.view();
-        long offset = wanted.offset();
+Watermarks marks = partition.watermarks(view);
+long offset = wanted.offset();
         PartitionData data = new PartitionData()
                 .setPartitionIndex(wanted.key().partition())
-                .setHighWatermark(view.endOffset())
-                .setLastStableOffset(view.lastStableOffset())
+                .setHighWatermark(marks.high()).setLastStableOffset(marks.lastStable())
                 .setLogStartOffset(view.startOffset())
                 .setAbortedTransactions(committed ? new ArrayList<>() : null)
                 .setRecords(EMPTY);
         if (offset > view.endOffset() && partition.comesAgain(offset)) {
-            return new Found(data, partition, 0, () -> false, view.endOffset());
+            return new Found(data, partition, 0, () -> false, marks.high());
         }
         if (wanted.lastFetchedEpoch() >= 0) {
             EpochEnd end = EpochAnswers.endOf(view, partition.leaderEpoch(), wanted.lastFetchedEpoch());
@@ -157,19 +146,19 @@ final class FetchReader {
             if (epochGone || end.endOffset() < offset) {
                 data.setDivergingEpoch(
                         new EpochEndOffset().setEpoch(end.epoch()).setEndOffset(end.endOffset()));
-                return new Found(data, partition, 0, () -> false, view.endOffset());
+                return new Found(data, partition, 0, () -> false, marks.high());
             }
         }
         if (offset < view.startOffset() || offset > view.endOffset()) {
             return failed(wanted, partition, Errors.OFFSET_OUT_OF_RANGE);
         }
-        long upper = committed ? view.lastStableOffset() : view.endOffset();
+        long upper = committed ? marks.lastStable() : marks.high();
         if (offset >= upper || (bytesMax <= 0 && !atLeastOne)) {
-            return new Found(data, partition, 0, () -> false, view.endOffset());
+            return new Found(data, partition, 0, () -> false, marks.high());
         }
         Optional<LogSlice> slice = view.read(offset, upper, Math.max(0, bytesMax), atLeastOne);
         if (slice.isEmpty()) {
-            return new Found(data, partition, 0, () -> false, view.endOffset());
+            return new Found(data, partition, 0, () -> false, marks.high());
         }
         LogSlice bytes = slice.get();
         try {
@@ -177,7 +166,7 @@ final class FetchReader {
                 data.setAbortedTransactions(aborted(view, bytes, offset, upper));
             }
             data.setRecords(new SliceRecords(bytes.channel(), bytes.position(), bytes.sizeInBytes(), bytes::close));
-            return new Found(data, partition, bytes.sizeInBytes(), () -> more(view, bytes, upper), view.endOffset());
+            return new Found(data, partition, bytes.sizeInBytes(), () -> more(view, bytes, upper), marks.high());
         } catch (IOException | RuntimeException e) {
             bytes.close();
             throw e;
@@ -232,7 +221,7 @@ final class FetchReader {
     }
 
     /** Offsets are all -1 beside an error, as in Apache Kafka. */
-    private static Found failed(Wanted wanted, Partition partition, Errors error) {
+    static Found failed(Wanted wanted, Partition partition, Errors error) {
         PartitionData data = new PartitionData()
                 .setPartitionIndex(wanted.key().partition())
                 .setErrorCode(error.code())

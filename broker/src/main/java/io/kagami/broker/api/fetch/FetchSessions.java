@@ -33,8 +33,8 @@ final class FetchSessions {
     /** Names a partition as the client does: by name below version 13, by id from there on. */
     record Named(String topic, Uuid topicId, int partition) {}
 
-    /** What a client wants of one partition. */
-    record Wanted(Named key, long offset, int bytesMax, int currentLeaderEpoch, int lastFetchedEpoch) {}
+    /** What a client wants of one partition. Only a follower gives its log start offset. */
+    record Wanted(Named key, long offset, int bytesMax, int currentLeaderEpoch, int lastFetchedEpoch, long startOffset) {}
 
     /** A partition of a session and what the client last heard of it. */
     private static final class Cached {
@@ -164,7 +164,7 @@ final class FetchSessions {
                                 each.fetchOffset(),
                                 each.partitionMaxBytes(),
                                 each.currentLeaderEpoch(),
-                                each.lastFetchedEpoch()));
+                                each.lastFetchedEpoch(), each.logStartOffset()));
             }
         }
         return all;

@@ -1,5 +1,6 @@
 package io.kagami.broker.api.fetch;
 
+import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
@@ -51,6 +52,7 @@ public final class OffsetsHandler {
     private static final byte READ_COMMITTED = 1;
     private static final int UNKNOWN = -1;
     private static final short EPOCH_FROM = 4;
+private static final short OFFSET_NOT_AVAILABLE_FROM = 5;
 
     private final Partitions partitions;
     private final int inflatedBytesMax;
@@ -90,9 +92,11 @@ public final class OffsetsHandler {
             return offsetError(wanted, Errors.UNSUPPORTED_VERSION);
         }
         Optional<Partition> found = partitions.get(topic, wanted.partitionIndex());
-        Errors error = check(found, wanted.currentLeaderEpoch());
-        if (error != Errors.NONE) {
-            return offsetError(wanted, error);
+        Errors error = check(found, topic, wanted.partitionIndex(), wanted.currentLeaderEpoch());
+        if (error != Errors.NONE) { return offsetError(wanted, error); }
+        if (wanted.timestamp() != EARLIEST && wanted.timestamp() != EARLIEST_LOCAL && !found.get().watermarksAreCurrent()) {
+            // The result could be lower than one that the previous leader gave (KIP-207).
+            return offsetError(wanted, version >= OFFSET_NOT_AVAILABLE_FROM ? Errors.OFFSET_NOT_AVAILABLE : Errors.LEADER_NOT_AVAILABLE);
         }
         try {
             ListOffsetsPartitionResponse answer = lookUp(found.get(), wanted, committed);
@@ -126,7 +130,8 @@ public final class OffsetsHandler {
     private ListOffsetsPartitionResponse lookUp(Partition partition, ListOffsetsPartition wanted, boolean committed)
             throws IOException {
         LogView view = partition.view();
-        long end = committed ? view.lastStableOffset() : view.endOffset();
+        Watermarks marks = partition.watermarks(view);
+long end = committed ? marks.lastStable() : marks.high();
         long timestamp = wanted.timestamp();
         if (timestamp == LATEST) {
             return offset(
@@ -178,7 +183,7 @@ public final class OffsetsHandler {
     private EpochEndOffset endOfEpoch(String topic, OffsetForLeaderPartition wanted) {
         EpochEndOffset answer = new EpochEndOffset().setPartition(wanted.partition());
         Optional<Partition> found = partitions.get(topic, wanted.partition());
-        Errors error = check(found, wanted.currentLeaderEpoch());
+        Errors error = check(found, topic, wanted.partition(), wanted.currentLeaderEpoch());
         if (error != Errors.NONE) {
             return answer.setErrorCode(error.code());
         }
@@ -191,9 +196,7 @@ public final class OffsetsHandler {
         }
     }
 
-    private static Errors check(Optional<Partition> found, int currentLeaderEpoch) {
-        if (found.isEmpty()) {
-            return Errors.UNKNOWN_TOPIC_OR_PARTITION;
+    private Errors check(Optional<Partition> found, String topic, int partition, int currentLeaderEpoch) { if (found.isEmpty()) { return partitions.absence(topic, partition);
         }
         if (!found.get().readable()) {
             return Errors.KAFKA_STORAGE_ERROR;

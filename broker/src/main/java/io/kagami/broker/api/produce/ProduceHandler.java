@@ -41,8 +41,8 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * Produce 3 to 13, by name and from 13 on by topic id. Each partition stands for itself: its batch is checked on the I/O thread, then
  * appended by the partition's loop as it is (but for offset and epoch in the header, the time where the topic wants the broker's, and
- * the compression where the topic has one of its own). With
- * one replica acks=1 and acks=all are the same. acks=0 has no answer; after an error the connection is closed, which is all that such
+ * the compression where the topic has one of its own). acks=all
+ * waits for the high watermark, for a duplicate too. acks=0 has no answer; after an error the connection is closed, which is all that such
  * a client can notice. A batch that its producer sent before is answered as it was the first time.
  */
 public final class ProduceHandler implements Handler {
@@ -87,7 +87,7 @@ public final class ProduceHandler implements Handler {
                 } else if (!seen.add(new Target(topic.name(), topic.topicId(), data.index()))) {
                     refuse(answer, Errors.INVALID_REQUEST, "partition " + data.index() + " is named twice");
                 } else {
-                    pending.add(append(topic, data, body.transactionalId(), request.version(), answer));
+                    pending.add(append(topic, data, body, request.version(), answer));
                 }
             }
             if (!answers.partitionResponses().isEmpty()) {
@@ -125,17 +125,14 @@ public final class ProduceHandler implements Handler {
     /** Ends when the partition's answer is filled in; never fails but for a bug. */
     private CompletableFuture<Void> append(
             TopicProduceData topic,
-            PartitionProduceData data,
-            String transactionalId,
-            short version,
+            PartitionProduceData data, ProduceRequestData body, short version,
             PartitionProduceResponse answer) {
         boolean byId = version >= TOPIC_IDS_FROM;
         Optional<Partition> found =
                 byId ? partitions.get(topic.topicId(), data.index()) : partitions.get(topic.name(), data.index());
         if (found.isEmpty()) {
-            boolean topicKnown = byId && partitions.get(topic.topicId(), 0).isPresent();
-            refuse(answer, byId && !topicKnown ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION, null);
-            return CompletableFuture.completedFuture(null);
+            refuse(answer, byId ? partitions.absence(topic.topicId(), data.index()) : partitions.absence(topic.name(), data.index()), null);
+return CompletableFuture.completedFuture(null);
         }
         Partition partition = found.get();
         if (OwnTopics.contains(partition.topic())) {
@@ -155,12 +152,21 @@ public final class ProduceHandler implements Handler {
             }
             return CompletableFuture.completedFuture(null);
         }
+        boolean awaitsReplicas = body.acks() == -1;
+        if (awaitsReplicas && partition.underMinIsr()) {
+            answer.setLogAppendTimeMs(-1);
+            refuse(answer, Errors.NOT_ENOUGH_REPLICAS, partition + " has fewer in-sync replicas than min.insync.replicas.");
+            return CompletableFuture.completedFuture(null);
+        }
+        int tenure = partition.tenure();
         // only the loop knows whether the partition is writable at that moment; it refuses with the reason
         CompletionStage<Appended> appending = transactional(verdict.batch())
-                ? transactions.append(partition, verdict.batch(), transactionalId, version)
+                ? transactions.append(partition, verdict.batch(), body.transactionalId(), version)
                 : partition.append(verdict.batch());
-        return appending
-                .handle((appended, failure) -> {
+        if (awaitsReplicas) {
+            appending = appending.thenCompose(appended -> partition.committed(tenure, appended.endOffset(), body.timeoutMs()).thenApply(done -> appended));
+        }
+        return appending .handle((appended, failure) -> {
                     fill(answer, partition, appended, failure);
                     return (Void) null;
                 })

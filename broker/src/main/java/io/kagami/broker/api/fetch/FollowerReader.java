@@ -1,0 +1,111 @@
+package io.kagami.broker.api.fetch;
+
+import io.kagami.broker.api.fetch.FetchReader.Found;
+import io.kagami.broker.api.fetch.FetchSessions.Wanted;
+import io.kagami.broker.core.replication.Divergence;
+import io.kagami.broker.core.replication.FollowerFetch;
+import io.kagami.broker.partition.Partition;
+import io.kagami.broker.partition.Replica;
+import io.kagami.broker.replication.ReplicationThrottle;
+import io.kagami.log.LogSlice;
+import io.kagami.log.LogView;
+import io.kagami.log.LogView.EpochEnd;
+import io.kagami.log.StorageFault;
+import io.kagami.protocol.codec.SliceRecords;
+import java.util.Optional;
+import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads the partitions of one follower's fetch, up to the log end, and records its offsets as acknowledgements. Never waits. */
+final class FollowerReader {
+    private static final Logger LOG = LoggerFactory.getLogger(FollowerReader.class);
+
+    private final FetchReader reader;
+    private final ReplicationThrottle throttle;
+    private final int follower;
+    private final long brokerEpoch;
+
+    FollowerReader(FetchReader reader, ReplicationThrottle throttle, int follower, long brokerEpoch) {
+        this.reader = reader;
+        this.throttle = throttle;
+        this.follower = follower;
+        this.brokerEpoch = brokerEpoch;
+    }
+
+    /** @param arrived false when a waiting request is read again, which says nothing new about the follower */
+    Found read(Wanted wanted, boolean arrived, int bytesMax, boolean atLeastOne) {
+        Partition partition = reader.find(wanted.key()).orElse(null);
+        if (!(partition instanceof Replica replica)
+                || wanted.currentLeaderEpoch() < 0
+                || !replica.role().image().replicas().contains(follower)
+                || follower == replica.role().image().leader()) {
+            // As in Kafka, a follower with an epoch may be ahead of this broker's metadata.
+            Errors error = wanted.currentLeaderEpoch() >= 0 ? Errors.UNKNOWN_LEADER_EPOCH : Errors.NOT_LEADER_OR_FOLLOWER;
+            return FetchReader.failed(wanted, partition, error);
+        }
+        if (replica.mode() == Partition.Mode.OFFLINE) {
+            return FetchReader.failed(wanted, replica, Errors.KAFKA_STORAGE_ERROR);
+        }
+        int tenure = replica.tenure();
+        Errors fenced = EpochAnswers.fence(wanted.currentLeaderEpoch(), replica.leaderEpoch());
+        LogView view = replica.view();
+        // The view must be of the requested epoch: a former leader truncates its log.
+        if (fenced == Errors.NONE && (tenure == Partition.NOT_LEADER || tenure != replica.tenure())) {
+            fenced = Errors.NOT_LEADER_OR_FOLLOWER;
+        }
+        if (fenced != Errors.NONE) {
+            return FetchReader.failed(wanted, replica, fenced);
+        }
+        try {
+            return readLog(wanted, replica, view, arrived, bytesMax, atLeastOne);
+        } catch (StorageFault e) {
+            LOG.warn("Reading {} at offset {} for broker {} failed: {}", replica, wanted.offset(), follower, e.getMessage(), e);
+            return FetchReader.failed(wanted, replica, FetchReader.errorOf(e));
+        } catch (IllegalArgumentException segmentRemoved) {
+            // Retention, compaction or a truncation overtook the view. The follower retries.
+            return FetchReader.failed(wanted, replica, Errors.NOT_LEADER_OR_FOLLOWER);
+        }
+    }
+
+    private Found readLog(Wanted wanted, Replica replica, LogView view, boolean arrived, int bytesMax, boolean atLeastOne) {
+        long offset = wanted.offset();
+        PartitionData data = new PartitionData()
+                .setPartitionIndex(replica.partition())
+                .setLogStartOffset(view.startOffset())
+                .setAbortedTransactions(null)
+                .setRecords(FetchReader.empty());
+        Optional<EpochEnd> diverging = offset < view.startOffset() ? Optional.empty() : Divergence.find(view, offset, wanted.lastFetchedEpoch());
+        Optional<LogSlice> slice = Optional.empty();
+        if (diverging.isPresent()) {
+            data.setDivergingEpoch(new EpochEndOffset().setEpoch(diverging.get().epoch()).setEndOffset(diverging.get().endOffset()));
+        } else if (offset < view.startOffset() || offset > view.endOffset()) {
+            data.setErrorCode(Errors.OFFSET_OUT_OF_RANGE.code());
+        } else {
+            if (arrived) {
+                replica.role().onFetch(new FollowerFetch(follower, brokerEpoch, wanted.currentLeaderEpoch(), offset, wanted.startOffset()));
+            }
+            slice = slice(replica, view, offset, bytesMax, atLeastOne);
+        }
+        data.setHighWatermark(replica.watermarks(view).high());
+        slice.ifPresent(bytes -> data.setRecords(new SliceRecords(bytes.channel(), bytes.position(), bytes.sizeInBytes(), bytes::close)));
+        return new Found(data, replica, slice.map(LogSlice::sizeInBytes).orElse(0), () -> false, view.endOffset());
+    }
+
+    private Optional<LogSlice> slice(Replica replica, LogView view, long offset, int bytesMax, boolean atLeastOne) {
+        if (offset == view.endOffset() || (bytesMax <= 0 && !atLeastOne)) {
+            return Optional.empty();
+        }
+        boolean throttled = throttle.applies(replica, follower);
+        if (throttled && throttle.delayMs() > 0) {
+            return Optional.empty();
+        }
+        Optional<LogSlice> slice = view.read(offset, view.endOffset(), bytesMax, atLeastOne);
+        if (throttled) {
+            slice.ifPresent(bytes -> throttle.spend(bytes.sizeInBytes()));
+        }
+        return slice;
+    }
+}

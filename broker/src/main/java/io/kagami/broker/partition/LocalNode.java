@@ -1,0 +1,17 @@
+package io.kagami.broker.partition;
+
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.replication.Watermarks;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/**
+ * What the replicas know of their broker.
+ *
+ * @param nowMs a monotonic clock that stands still while the process is paused
+ * @param checkpoint the watermarks that the previous run stored
+ */
+public record LocalNode(int id, LongSupplier nowMs, Map<PartitionId, Watermarks> checkpoint) {
+    /** For metadata without registered brokers, where every partition is local and has one replica. */
+    static final LocalNode UNREGISTERED = new LocalNode(-1, () -> 0, Map.of());
+}

@@ -1,0 +1,22 @@
+package io.kagami.broker.partition;
+
+import io.kagami.broker.core.cluster.PartitionId;
+import java.util.concurrent.CompletionStage;
+
+/** A partition as replication sees it. Any thread. */
+public interface Replica extends Partition {
+    default PartitionId id() {
+        return new PartitionId(topicId(), partition());
+    }
+
+    ReplicaRole role();
+
+    /** Like {@link #onChange}, but for a follower's fetch, which waits for the log end. */
+    Runnable onAppend(long offset, Runnable wake);
+
+    /**
+     * Applies the leader's response on the loop; one that is stale by then changes nothing. The records must stay valid until the stage
+     * completes. Fails with a StorageFault, or with CorruptRecordException for batches that cannot be appended.
+     */
+    CompletionStage<Void> replicate(LeaderResponse response);
+}

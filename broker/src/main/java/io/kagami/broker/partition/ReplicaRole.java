@@ -1,0 +1,287 @@
+package io.kagami.broker.partition;
+
+import io.kagami.broker.core.cluster.Brokers;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.ReplicationChange.Failure;
+import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
+import io.kagami.broker.core.replication.FollowerFetch;
+import io.kagami.broker.core.replication.ReplicaState;
+import io.kagami.broker.core.replication.Watermarks;
+import io.kagami.log.LogView;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.KafkaStorageException;
+import org.apache.kafka.common.errors.NotEnoughReplicasAfterAppendException;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
+import org.apache.kafka.common.errors.TimeoutException;
+
+/**
+ * Runs one replica's {@link ReplicaState} and completes the writes that wait for the high watermark. Thread-safe: appends come from the
+ * partition's loop and acknowledgements from the network threads. Callbacks run outside the lock.
+ *
+ * <p>A partition with one replica has no state and takes no lock on append: its high watermark is its log end.
+ */
+public final class ReplicaRole {
+    private record Write(long endOffset, long deadlineMs, CompletableFuture<Void> committed) {}
+
+    private record Deletion(long startOffset, long deadlineMs, CompletableFuture<Void> replicated) {}
+
+    private final PartitionId id;
+    private final String name;
+    private final LocalNode node;
+    private final LongConsumer onHighWatermark;
+    private final PriorityQueue<Write> writes = new PriorityQueue<>(1, Comparator.comparingLong(Write::endOffset));
+    private final List<Deletion> deletions = new ArrayList<>();
+    private final AtomicReference<Failure> unreported = new AtomicReference<>();
+    private ReplicaState state;
+    private volatile PartitionImage image;
+    private volatile int minIsr;
+    private volatile int tenure = Partition.NOT_LEADER;
+    /** Null with one replica. */
+    private volatile Watermarks watermarks;
+
+    ReplicaRole(PartitionId id, String name, LocalNode node, LongConsumer onHighWatermark) {
+        this.id = id;
+        this.name = name;
+        this.node = node;
+        this.onHighWatermark = onHighWatermark;
+    }
+
+    public PartitionImage image() {
+        return image;
+    }
+
+    int minIsr() {
+        return minIsr;
+    }
+
+    int tenure() {
+        return tenure;
+    }
+
+    boolean underMinIsr() {
+        return watermarks != null && image.isr().size() < minIsr;
+    }
+
+    /** @param view read before this call, so that it has nothing uncommitted if the partition has one replica */
+    Watermarks watermarks(LogView view) {
+        Watermarks known = watermarks;
+        return known == null
+                ? new Watermarks(view.endOffset(), view.lastStableOffset())
+                : known.within(view.startOffset(), view.endOffset(), view.lastStableOffset());
+    }
+
+    synchronized boolean watermarksAreCurrent() {
+        return state == null || state.watermarksAreCurrent();
+    }
+
+    /** Damage found when the log was opened, which the cluster does not know yet; null if there is none. */
+    public Failure unreported() {
+        return unreported.get();
+    }
+
+    void damaged(Failure failure) {
+        unreported.set(failure);
+    }
+
+    public void reported(Failure failure) {
+        unreported.compareAndSet(failure, null);
+    }
+
+    /** On the loop. The view is null while the log is offline. */
+    void follow(PartitionImage next, int nextMinIsr, LogView view) {
+        List<Runnable> after = new ArrayList<>();
+        synchronized (this) {
+            int nextTenure = next.ledBy(node.id()) ? next.electedEpoch() : Partition.NOT_LEADER;
+            if (nextTenure != tenure) {
+                failAll(notLeader(), after);
+            }
+            if (next.replicas().size() <= 1) {
+                state = null;
+            } else {
+                state = state == null ? newState(view) : state;
+                state.follow(next, nextMinIsr, node.nowMs().getAsLong());
+            }
+            image = next;
+            minIsr = nextMinIsr;
+            publish(after);
+            tenure = nextTenure;
+            if (underMinIsr()) {
+                failWrites(notEnoughReplicas(), after);
+            }
+        }
+        after.forEach(Runnable::run);
+    }
+
+    private ReplicaState newState(LogView view) {
+        Watermarks stored = node.checkpoint().getOrDefault(id, Watermarks.ZERO);
+        if (view == null) {
+            return new ReplicaState(id, node.id(), Watermarks.ZERO, 0, 0);
+        }
+        // A partition that had one replica until now has committed its whole log.
+        Watermarks committed = image != null ? watermarks(view) : stored.within(view.startOffset(), view.endOffset(), view.lastStableOffset());
+        return new ReplicaState(id, node.id(), committed, view.endOffset(), view.lastStableOffset());
+    }
+
+    /** On the leader's loop. */
+    void appended(LogView view) {
+        if (watermarks == null) {
+            onHighWatermark.accept(view.endOffset());
+        } else {
+            update(replica -> replica.appended(view.endOffset(), view.lastStableOffset()));
+        }
+    }
+
+    void replicated(LogView view, long leaderHighWatermark) {
+        update(replica -> {
+            replica.appended(view.endOffset(), view.lastStableOffset());
+            replica.onLeaderWatermark(leaderHighWatermark);
+        });
+    }
+
+    void replaced(LogView view) {
+        update(replica -> replica.replaced(view.startOffset(), view.endOffset(), view.lastStableOffset()));
+    }
+
+    public void onFetch(FollowerFetch fetch) {
+        update(replica -> replica.onFetch(fetch, node.nowMs().getAsLong()));
+    }
+
+    public synchronized Optional<IsrChange> isrChange(Brokers brokers, long lagMaxMs) {
+        return state == null ? Optional.empty() : state.isrChange(brokers, node.nowMs().getAsLong(), lagMaxMs);
+    }
+
+    public void onIsrChangeDecided(IsrChange change) {
+        update(replica -> replica.onIsrChangeDecided(change));
+    }
+
+    /** See {@link Partition#committed}. */
+    CompletionStage<Void> committed(int ofTenure, long endOffset, long timeoutMs) {
+        if (watermarks == null && ofTenure == tenure && ofTenure != Partition.NOT_LEADER) {
+            return CompletableFuture.completedFuture(null);
+        }
+        synchronized (this) {
+            if (ofTenure != tenure || ofTenure == Partition.NOT_LEADER) {
+                return CompletableFuture.failedFuture(notLeader());
+            }
+            if (state == null || state.watermarks().high() >= endOffset) {
+                return CompletableFuture.completedFuture(null);
+            }
+            if (state.underMinIsr()) {
+                return CompletableFuture.failedFuture(notEnoughReplicas());
+            }
+            Write write = new Write(endOffset, node.nowMs().getAsLong() + timeoutMs, new CompletableFuture<>());
+            writes.add(write);
+            return write.committed();
+        }
+    }
+
+    /** Completes when the logs of all followers on active brokers start at or above the offset. */
+    public synchronized CompletionStage<Void> startReplicated(long startOffset, long timeoutMs) {
+        if (tenure == Partition.NOT_LEADER) {
+            return CompletableFuture.failedFuture(notLeader());
+        }
+        if (state == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Deletion deletion = new Deletion(startOffset, node.nowMs().getAsLong() + timeoutMs, new CompletableFuture<>());
+        deletions.add(deletion);
+        return deletion.replicated();
+    }
+
+    /** Completes deletions and times out whatever has waited too long. Called periodically. */
+    public void expire(Brokers brokers) {
+        List<Runnable> after = new ArrayList<>();
+        synchronized (this) {
+            long nowMs = node.nowMs().getAsLong();
+            writes.removeIf(write -> nowMs >= write.deadlineMs() && fail(write.committed(), timedOut(), after));
+            deletions.removeIf(deletion -> state == null || state.lowestFollowerStart(brokers) >= deletion.startOffset()
+                    ? after.add(() -> deletion.replicated().complete(null))
+                    : nowMs >= deletion.deadlineMs() && fail(deletion.replicated(), timedOut(), after));
+        }
+        after.forEach(Runnable::run);
+    }
+
+    void onStorageFailure() {
+        abort(new KafkaStorageException(name + " went offline before the records were replicated."), tenure);
+    }
+
+    /** The broker stops. */
+void stopWaiting() {
+abort(notLeader(), tenure);
+}
+
+/** The replica is deleted. */
+    void resign() {
+        abort(notLeader(), Partition.NOT_LEADER);
+    }
+
+    private void abort(ApiException reason, int nextTenure) {
+        List<Runnable> after = new ArrayList<>();
+        synchronized (this) {
+            tenure = nextTenure;
+            failAll(reason, after);
+        }
+        after.forEach(Runnable::run);
+    }
+
+    private void update(Consumer<ReplicaState> event) {
+        List<Runnable> after = new ArrayList<>();
+        synchronized (this) {
+            if (state != null) {
+                event.accept(state);
+                publish(after);
+            }
+        }
+        after.forEach(Runnable::run);
+    }
+
+    private void publish(List<Runnable> after) {
+        Watermarks before = watermarks;
+        Watermarks now = state == null ? null : state.watermarks();
+        watermarks = now;
+        while (!writes.isEmpty() && (now == null || writes.peek().endOffset() <= now.high())) {
+            Write write = writes.remove();
+            after.add(() -> write.committed().complete(null));
+        }
+        if (now != null && !now.equals(before)) {
+            after.add(() -> onHighWatermark.accept(now.high()));
+        }
+    }
+
+    private void failAll(ApiException reason, List<Runnable> after) {
+        failWrites(reason, after);
+        deletions.removeIf(deletion -> fail(deletion.replicated(), reason, after));
+    }
+
+    private void failWrites(ApiException reason, List<Runnable> after) {
+        writes.removeIf(write -> fail(write.committed(), reason, after));
+    }
+
+    /** Always true, for use in a removal. */
+    private static boolean fail(CompletableFuture<Void> waiting, ApiException reason, List<Runnable> after) {
+        return after.add(() -> waiting.completeExceptionally(reason));
+    }
+
+    ApiException notLeader() {
+        return new NotLeaderOrFollowerException("This broker does not lead " + name + ".");
+    }
+
+    private ApiException notEnoughReplicas() {
+        return new NotEnoughReplicasAfterAppendException("The ISR of " + name + " is " + image.isr() + ", below min.insync.replicas=" + minIsr + ".");
+    }
+
+    private ApiException timedOut() {
+        return new TimeoutException("The followers of " + name + " did not acknowledge in time.");
+    }
+}

@@ -1,0 +1,78 @@
+package io.kagami.broker.replication;
+
+import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.config.ClusterConfig;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.ReplicationChange;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
+import io.kagami.broker.core.replication.Balancing;
+import io.kagami.broker.core.replication.BrokerSessions;
+import io.kagami.protocol.Causes;
+import io.kagami.raft.Quorum;
+import org.apache.kafka.common.internals.Topic;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The timers of the Raft leader: it fences silent nodes, restores preferred leaders and adds replicas to the internal topics. All other
+ * decisions are made by every node when it applies a record. Used on the replication loop only.
+ */
+final class Controller {
+    private static final Logger LOG = LoggerFactory.getLogger(Controller.class);
+    private static final long GROW_EVERY_MS = 1_000;
+
+    private final RaftCluster cluster;
+    private final ClusterConfig config;
+    /** Null unless this node leads. */
+    private BrokerSessions sessions;
+
+    private long term;
+    private long rebalancedMs;
+    private long grownMs;
+
+    Controller(RaftCluster cluster, ClusterConfig config) {
+        this.cluster = cluster;
+        this.config = config;
+    }
+
+    void onHeartbeat(int node, long brokerEpoch, long nowMs) {
+        if (sessions != null) {
+            sessions.onHeartbeat(node, brokerEpoch, nowMs);
+        }
+    }
+
+    void tick(Quorum quorum, long nowMs) {
+        // The published image waits for this node's data disks, and a hung one must not keep the node from being fenced.
+        ClusterImage image = cluster.applied();
+        if (!quorum.leading() || image.brokers().singleNode()) {
+            sessions = null;
+            return;
+        }
+        if (sessions == null || term != quorum.term()) {
+            sessions = new BrokerSessions(config.sessionTimeoutMs());
+            term = quorum.term();
+            rebalancedMs = nowMs;
+        }
+        for (BrokerFenced fenced : sessions.expire(image.brokers(), nowMs)) {
+            LOG.warn("Fencing node {}: no heartbeat for {} ms", fenced.broker(), config.sessionTimeoutMs());
+            propose(fenced);
+        }
+        if (config.leaderRebalanceIntervalMs() > 0 && nowMs - rebalancedMs >= config.leaderRebalanceIntervalMs()) {
+            rebalancedMs = nowMs;
+            Balancing.preferredLeaders(image).ifPresent(this::propose);
+        }
+        if (nowMs - grownMs >= GROW_EVERY_MS) {
+            grownMs = nowMs;
+            Balancing.growReplicas(image, Topic.GROUP_METADATA_TOPIC_NAME, config.offsetsReplicationFactor()).ifPresent(this::propose);
+            Balancing.growReplicas(image, Topic.TRANSACTION_STATE_TOPIC_NAME, config.transactionsReplicationFactor()).ifPresent(this::propose);
+        }
+    }
+
+    /** A change that fails is due again at a later tick. */
+    private void propose(ReplicationChange change) {
+        cluster.changeReplication(change).exceptionally(failure -> {
+            LOG.info("The controller's {} record was not applied: {}", change.getClass().getSimpleName(), Causes.of(failure).getMessage());
+            return null;
+        });
+    }
+}

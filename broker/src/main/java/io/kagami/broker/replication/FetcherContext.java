@@ -1,0 +1,14 @@
+package io.kagami.broker.replication;
+
+import io.kagami.broker.config.ClusterConfig;
+import io.kagami.broker.peer.Peers;
+import java.util.function.LongSupplier;
+import java.util.function.ObjLongConsumer;
+
+/** What the fetchers of a broker share. */
+record FetcherContext(
+        int self, long brokerEpoch, ClusterConfig config, Peers peers, ReplicationThrottle throttle, LongSupplier nowMs, ObjLongConsumer<Runnable> timer) {
+    void schedule(Runnable task, long delayMs) {
+        timer.accept(task, delayMs);
+    }
+}

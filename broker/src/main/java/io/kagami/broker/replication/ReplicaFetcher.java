@@ -1,0 +1,289 @@
+package io.kagami.broker.replication;
+
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.partition.LeaderResponse;
+import io.kagami.broker.partition.Partition.Mode;
+import io.kagami.broker.partition.Replica;
+import io.kagami.log.LogView;
+import io.kagami.log.LogView.EpochEnd;
+import io.kagami.mirror.core.FetchSession;
+import io.kagami.mirror.core.FetchSession.Plan;
+import io.kagami.mirror.core.FetchSession.Slot;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.records.RecordBatches;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchRequestData.ForgottenTopic;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replicates some partitions from one leader over one connection. A fetch offset acknowledges everything below it, so the next request
+ * leaves only when the last response is in the logs. Thread-safe; it has no thread and runs on whichever completes a step.
+ */
+final class ReplicaFetcher {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaFetcher.class);
+    /** The leader usually applies a metadata change within milliseconds of the follower. */
+    private static final long BACKOFF_MIN_MS = 10;
+
+    private static final long BACKOFF_MAX_MS = 1_000;
+    private static final long RECONNECT_MS = 250;
+
+    /** A replica, and the leader epoch in which it follows this leader. */
+    record Assignment(Replica replica, int leaderEpoch) {}
+
+    private final int leader;
+    private final FetcherContext context;
+    private final FetchSession<PartitionId> session = new FetchSession<>();
+    /** Partitions outside the session, with the time at which they enter it. */
+    private final Map<PartitionId, Long> waiting = new HashMap<>();
+
+    private final Map<PartitionId, Long> backoffsMs = new HashMap<>();
+    private Map<PartitionId, Assignment> assigned = Map.of();
+    private Connection connection;
+    /** Whether a connection attempt, a request, its appends or a reconnect delay is in progress. */
+    private boolean busy;
+
+    private boolean failing;
+    private boolean closed;
+
+    ReplicaFetcher(int leader, FetcherContext context) {
+        this.leader = leader;
+        this.context = context;
+    }
+
+    synchronized void assign(Map<PartitionId, Assignment> next) {
+        assigned.keySet().stream().filter(id -> !next.containsKey(id)).forEach(id -> {
+            session.remove(id);
+            waiting.remove(id);
+            backoffsMs.remove(id);
+        });
+        next.forEach((id, assignment) -> {
+            if (!assignment.equals(assigned.get(id))) {
+                backoffsMs.remove(id);
+                pause(id, 0);
+            }
+        });
+        assigned = next;
+        pump();
+    }
+
+    synchronized void close() {
+        closed = true;
+        if (connection != null) {
+            connection.close();
+        }
+    }
+
+    private synchronized void pump() {
+        if (busy || closed) {
+            return;
+        }
+        if (connection == null) {
+            busy = true;
+            context.peers().connect(leader).whenComplete(this::onConnected);
+            return;
+        }
+        long waitMs = admitWaiting();
+        if (session.isEmpty()) {
+            context.schedule(this::pump, waitMs);
+            return;
+        }
+        busy = true;
+        Plan<PartitionId> plan = session.next();
+        connection.send(request(plan, (int) waitMs)).whenComplete((reply, failure) -> onResponse(plan, reply, failure));
+    }
+
+    private synchronized void onConnected(Connection opened, Throwable failure) {
+        if (failure != null) {
+            reconnect(Causes.of(failure).getMessage());
+        } else if (closed) {
+            opened.close();
+        } else {
+            connection = opened;
+            resume();
+        }
+    }
+
+    private synchronized void resume() {
+        busy = false;
+        pump();
+    }
+
+    private void reconnect(String reason) {
+        if (!failing && !closed) {
+            LOG.warn("Cannot fetch from broker {}; retrying: {}", leader, reason);
+        }
+        failing = true;
+        if (connection != null) {
+            connection.close();
+            connection = null;
+        }
+        session.reset();
+        context.schedule(this::resume, RECONNECT_MS);
+    }
+
+    /** Puts the partitions that are due into the session, and returns how long the leader may hold the next request. */
+    private long admitWaiting() {
+        long nowMs = context.nowMs().getAsLong();
+        for (PartitionId id : List.copyOf(waiting.keySet())) {
+            if (waiting.get(id) <= nowMs) {
+                waiting.remove(id);
+                position(id);
+            }
+        }
+        long waitMs = context.config().fetchWaitMaxMs();
+        for (long dueMs : waiting.values()) {
+            waitMs = Math.min(waitMs, dueMs - nowMs);
+        }
+        return Math.max(1, waitMs);
+    }
+
+    private void position(PartitionId id) {
+        Assignment assignment = assigned.get(id);
+        Replica replica = assignment.replica();
+        if (replica.mode() == Mode.OFFLINE) {
+            pause(id, BACKOFF_MAX_MS);
+            return;
+        }
+        long throttleMs = context.throttle().applies(replica, context.self()) ? context.throttle().delayMs() : 0;
+        if (throttleMs > 0) {
+            pause(id, Math.min(throttleMs, BACKOFF_MAX_MS));
+            return;
+        }
+        LogView view = replica.view();
+        session.put(id, new Slot(view.endOffset(), view.lastEpoch(), assignment.leaderEpoch(), context.config().fetchPartitionBytesMax()));
+    }
+
+    private void pause(PartitionId id, long ms) {
+        session.remove(id);
+        waiting.put(id, context.nowMs().getAsLong() + ms);
+    }
+
+    private FetchRequestData request(Plan<PartitionId> plan, int waitMs) {
+        Map<Uuid, FetchTopic> topics = new LinkedHashMap<>();
+        plan.toSend().forEach((id, slot) -> topics.computeIfAbsent(id.topicId(), topicId -> new FetchTopic().setTopicId(topicId))
+                .partitions()
+                .add(new FetchPartition()
+                        .setPartition(id.partition())
+                        .setCurrentLeaderEpoch(slot.leaderEpoch())
+                        .setFetchOffset(slot.offset())
+                        .setLastFetchedEpoch(slot.lastEpoch())
+                        .setLogStartOffset(assigned.get(id).replica().view().startOffset())
+                        .setPartitionMaxBytes(slot.bytesMax())));
+        return new FetchRequestData()
+                .setReplicaState(new FetchRequestData.ReplicaState().setReplicaId(context.self()).setReplicaEpoch(context.brokerEpoch()))
+                .setMaxWaitMs(waitMs)
+                .setMinBytes(1)
+                .setMaxBytes(context.config().fetchResponseBytesMax())
+                .setSessionId(plan.sessionId())
+                .setSessionEpoch(plan.sessionEpoch())
+                .setTopics(new ArrayList<>(topics.values()))
+                .setForgottenTopicsData(plan.toForget().stream()
+                        .map(id -> new ForgottenTopic().setTopicId(id.topicId()).setPartitions(List.of(id.partition())))
+                        .toList());
+    }
+
+    private synchronized void onResponse(Plan<PartitionId> plan, Reply reply, Throwable failure) {
+        if (failure != null) {
+            reconnect(Causes.of(failure).getMessage());
+            return;
+        }
+        FetchResponseData response = (FetchResponseData) reply.body();
+        Errors error = Errors.forCode(response.errorCode());
+        if (error != Errors.NONE) {
+            reply.close();
+            session.evicted();
+            if (error == Errors.FETCH_SESSION_ID_NOT_FOUND || error == Errors.INVALID_FETCH_SESSION_EPOCH) {
+                resume();
+            } else {
+                reconnect(error.message());
+            }
+            return;
+        }
+        if (failing) {
+            failing = false;
+            LOG.info("Fetching from broker {} again", leader);
+        }
+        session.onAnswer(response.sessionId());
+        List<CompletableFuture<?>> appends = new ArrayList<>();
+        for (FetchableTopicResponse topic : response.responses()) {
+            for (PartitionData data : topic.partitions()) {
+                PartitionId id = new PartitionId(topic.topicId(), data.partitionIndex());
+                Slot asked = session.asked(id, plan.number());
+                if (asked != null) {
+                    appends.add(apply(id, asked, data));
+                }
+            }
+        }
+        CompletableFuture.allOf(appends.toArray(CompletableFuture<?>[]::new)).whenComplete((done, bug) -> {
+            reply.close();
+            if (bug != null) {
+                LOG.error("Handling a fetch response of broker {} failed", leader, bug);
+            }
+            resume();
+        });
+    }
+
+    private CompletableFuture<?> apply(PartitionId id, Slot asked, PartitionData data) {
+        Assignment assignment = assigned.get(id);
+        Errors error = Errors.forCode(data.errorCode());
+        if (error != Errors.NONE && error != Errors.OFFSET_OUT_OF_RANGE) {
+            backOff(id, error.message());
+            return CompletableFuture.completedFuture(null);
+        }
+        ByteBuffer records = RecordBatches.bytes(data.records());
+        if (context.throttle().applies(assignment.replica(), context.self())) {
+            context.throttle().spend(records.remaining());
+        }
+        EpochEnd diverging = data.divergingEpoch().epoch() < 0
+                ? null
+                : new EpochEnd(data.divergingEpoch().epoch(), data.divergingEpoch().endOffset());
+        return assignment.replica()
+                .replicate(new LeaderResponse(
+                        asked.leaderEpoch(), asked.offset(), error != Errors.NONE, diverging, records, data.highWatermark(), data.logStartOffset()))
+                .handle((done, failure) -> {
+                    onApplied(id, assignment, failure);
+                    return null;
+                })
+                .toCompletableFuture();
+    }
+
+    private synchronized void onApplied(PartitionId id, Assignment assignment, Throwable failure) {
+        if (!assignment.equals(assigned.get(id))) {
+            return;
+        }
+        if (failure == null) {
+            backoffsMs.remove(id);
+            position(id);
+        } else {
+            backOff(id, Causes.of(failure).getMessage());
+        }
+    }
+
+    /** Warns once, when an error has outlasted the time that metadata takes to spread. */
+    private void backOff(PartitionId id, String reason) {
+        long beforeMs = backoffsMs.getOrDefault(id, 0L);
+        long nextMs = Math.min(BACKOFF_MAX_MS, Math.max(BACKOFF_MIN_MS, 2 * beforeMs));
+        if (nextMs == BACKOFF_MAX_MS && beforeMs < BACKOFF_MAX_MS) {
+            LOG.warn("Cannot replicate {} from broker {}; retrying: {}", assigned.get(id).replica(), leader, reason);
+        }
+        backoffsMs.put(id, nextMs);
+        pause(id, nextMs);
+    }
+}

@@ -1,0 +1,90 @@
+package io.kagami.broker.replication;
+
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.replication.Watermarks;
+import io.kagami.broker.partition.Partition.Mode;
+import io.kagami.broker.partition.Replica;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.apache.kafka.common.Uuid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Two hints for the next start, in the metadata directory. Neither is synced, because losing one is safe: without the watermarks, consumers
+ * wait until the ISR has confirmed them, and without the epoch, the shutdown counts as unclean. Thread-safe; blocks on the disk.
+ */
+public final class ReplicationFiles {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicationFiles.class);
+    private static final String WATERMARKS = "high-watermarks";
+    private static final String CLEAN_EPOCH = "clean-shutdown-epoch";
+
+    private final Path directory;
+    private Map<PartitionId, Watermarks> written = Map.of();
+
+    public ReplicationFiles(Path directory) {
+        this.directory = directory;
+    }
+
+    /** The broker epoch in which the node last shut down cleanly, or -1. */
+    public long cleanEpoch() {
+        return read(CLEAN_EPOCH, lines -> Long.parseLong(lines.get(0)), -1L);
+    }
+
+    /** To be called after all logs are flushed and closed. */
+    public void markCleanShutdown(long brokerEpoch) throws IOException {
+        write(CLEAN_EPOCH, List.of(Long.toString(brokerEpoch)));
+    }
+
+    public Map<PartitionId, Watermarks> watermarks() {
+        return read(WATERMARKS, ReplicationFiles::parseWatermarks, Map.of());
+    }
+
+    private static Map<PartitionId, Watermarks> parseWatermarks(List<String> lines) {
+        Map<PartitionId, Watermarks> all = new HashMap<>();
+        for (String line : lines) {
+            String[] fields = line.split(" ");
+            all.put(new PartitionId(Uuid.fromString(fields[0]), Integer.parseInt(fields[1])),
+                    new Watermarks(Long.parseLong(fields[2]), Long.parseLong(fields[3])));
+        }
+        return all;
+    }
+
+    /** Stores the watermarks of replicated partitions, if they have changed. */
+    public synchronized void checkpoint(Collection<Replica> replicas) throws IOException {
+        Map<PartitionId, Watermarks> now = new HashMap<>();
+        for (Replica replica : replicas) {
+            if (replica.role().image().replicas().size() > 1 && replica.mode() != Mode.OFFLINE) {
+                now.put(replica.id(), replica.watermarks(replica.view()));
+            }
+        }
+        if (!now.equals(written)) {
+            write(WATERMARKS, now.entrySet().stream()
+                    .map(each -> each.getKey().topicId() + " " + each.getKey().partition() + " " + each.getValue().high() + " " + each.getValue().lastStable())
+                    .toList());
+            written = now;
+        }
+    }
+
+    private <T> T read(String name, Function<List<String>, T> parser, T absent) {
+        Path file = directory.resolve(name);
+        try {
+            return Files.exists(file) ? parser.apply(Files.readAllLines(file)) : absent;
+        } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException e) {
+            LOG.warn("Ignoring {}, which cannot be read: {}", file, e.toString());
+            return absent;
+        }
+    }
+
+    private void write(String name, List<String> lines) throws IOException {
+        Path temporary = Files.write(directory.resolve(name + ".tmp"), lines);
+        Files.move(temporary, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    }
+}

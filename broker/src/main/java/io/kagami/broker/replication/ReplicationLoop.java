@@ -1,0 +1,295 @@
+package io.kagami.broker.replication;
+
+import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.config.ClusterConfig;
+import io.kagami.broker.core.cluster.BrokerImage;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
+import io.kagami.broker.core.cluster.ReplicationChange;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
+import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
+import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
+import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
+import io.kagami.broker.core.replication.BrokerReports;
+import io.kagami.broker.core.replication.BrokerReports.LocalReplica;
+import io.kagami.broker.partition.Partition;
+import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.partition.Replica;
+import io.kagami.broker.peer.ClusterNetwork;
+import io.kagami.broker.peer.ControllerChannel.Kind;
+import io.kagami.log.LogView;
+import io.kagami.protocol.Causes;
+import io.kagami.raft.Quorum;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The thread {@code replication-loop}: this node's life in the cluster after its registration. It sends heartbeats, reports damaged replicas,
+ * asks to be unfenced, proposes ISR changes, assigns followers to fetchers and runs the {@link Controller}. It never waits for a disk.
+ */
+public final class ReplicationLoop implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicationLoop.class);
+    private static final long TICK_MS = 100;
+    private static final long SINGLE_NODE_TICK_MS = 1_000;
+    /** Storage failures do not change the image, so the replicas are also checked this often. */
+    private static final long REPORT_EVERY_MS = 1_000;
+
+    private static final long HAND_OVER_MS = 10_000;
+    private static final long NO_QUORUM_MS = 3_000;
+    private static final int HEARTBEAT_BYTES = Integer.BYTES + Long.BYTES;
+
+    private final RaftCluster cluster;
+    private final ClusterConfig config;
+    private final ClusterNetwork network;
+    private final long brokerEpoch;
+    private final LongSupplier nowMs;
+    private final BiConsumer<String, Throwable> fatal;
+    private final Controller controller;
+    private final ScheduledThreadPoolExecutor thread;
+    private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
+    private PartitionTable partitions;
+    private ReplicaFetchers fetchers;
+    private List<Replica> replicated = List.of();
+    private long heartbeatDueMs;
+    private long reportDueMs;
+    private boolean reporting;
+    private boolean changingIsrs;
+    private boolean hung;
+    private boolean serving;
+    private boolean leaving;
+
+    /** The controller runs from now on, so that a long log recovery on the Raft leader does not stall the cluster. */
+    public ReplicationLoop(RaftCluster cluster, ClusterConfig config, ClusterNetwork network, long brokerEpoch, LongSupplier nowMs,
+            BiConsumer<String, Throwable> fatal) {
+        this.cluster = cluster;
+        this.config = config;
+        this.network = network;
+        this.brokerEpoch = brokerEpoch;
+        this.nowMs = nowMs;
+        this.fatal = fatal;
+        this.controller = new Controller(cluster, config);
+        this.thread = new ScheduledThreadPoolExecutor(1, task -> {
+            Thread made = new Thread(task, "replication-loop");
+            made.setDaemon(true);
+            return made;
+        }, new ThreadPoolExecutor.DiscardPolicy());
+        network.channel().receive(Kind.HEARTBEAT, this::onHeartbeat);
+        schedule(this::tick, 0);
+    }
+
+    /** Starts to replicate. The stage completes when the node is unfenced for the first time. Call it once requests are served. */
+    public CompletableFuture<Void> serve(PartitionTable table, ReplicationThrottle followerThrottle) {
+        schedule(() -> {
+            partitions = table;
+            fetchers = new ReplicaFetchers(
+                    new FetcherContext(cluster.nodeId(), brokerEpoch, config, network.peers(), followerThrottle, nowMs, this::schedule));
+            serving = true;
+        }, 0);
+        cluster.listen((before, after) -> {
+            if (!after.brokers().singleNode() || !before.brokers().equals(after.brokers())) {
+                schedule(() -> onImage(before, after), 0);
+            }
+        });
+        return unfenced;
+    }
+
+    private void schedule(Runnable task, long delayMs) {
+        thread.schedule(() -> {
+            try {
+                task.run();
+            } catch (RuntimeException | Error e) {
+                fatal.accept("The replication loop met a broken invariant", e);
+            }
+        }, delayMs, TimeUnit.MILLISECONDS);
+    }
+
+    private void onImage(ClusterImage before, ClusterImage after) {
+        logMembership(before, after);
+        if (after.brokers().epoch(cluster.nodeId()) == brokerEpoch && !after.brokers().node(cluster.nodeId()).orElseThrow().fenced()) {
+            unfenced.complete(null);
+        }
+        if (before.topics() != after.topics() && !leaving) {
+            replicated = partitions.replicas().stream().filter(replica -> replica.role().image().replicas().size() > 1).toList();
+            fetchers.follow(replicated);
+        }
+        report();
+    }
+
+    private static void logMembership(ClusterImage before, ClusterImage after) {
+        if (!after.brokers().singleNode() && !before.brokers().equals(after.brokers())) {
+            LOG.info("Active nodes: {}; fenced: {}", nodeIds(after, false), nodeIds(after, true));
+        }
+    }
+
+    private static List<Integer> nodeIds(ClusterImage image, boolean fenced) {
+        return image.brokers().nodes().stream().filter(node -> node.fenced() == fenced).map(BrokerImage::id).toList();
+    }
+
+    private void tick() {
+        long now = nowMs.getAsLong();
+        ClusterImage image = cluster.applied();
+        if (image.brokers().epoch(cluster.nodeId()) != brokerEpoch && !leaving) {
+            fatal.accept("This node has lost its registration", new IllegalStateException(
+                    "Another process has registered with node.id " + cluster.nodeId() + ", or the node was unregistered. Each node needs its own node.id."));
+            return;
+        }
+        Quorum quorum = cluster.quorum();
+        controller.tick(quorum, now);
+        if (serving && now >= heartbeatDueMs && !image.brokers().singleNode()) {
+            heartbeatDueMs = now + config.heartbeatIntervalMs();
+            heartbeat(quorum, now);
+        }
+        if (serving) {
+            replicated.forEach(replica -> replica.role().expire(image.brokers()));
+            changeIsrs();
+            if (now >= reportDueMs) {
+                report();
+            }
+        }
+        schedule(this::tick, image.brokers().singleNode() ? SINGLE_NODE_TICK_MS : TICK_MS);
+    }
+
+    /** A broker whose disk hangs goes silent, so that its leaderships move. */
+    private void heartbeat(Quorum quorum, long now) {
+        long blockedMs = Math.max(cluster.listenersBusyMs(), partitions.blockedMs());
+        if (blockedMs > config.replicaLagMaxMs() && !hung) {
+            LOG.error("A disk has not responded for {} ms. This node stops its heartbeats and will be fenced until it does.", blockedMs);
+        }
+        hung = blockedMs > config.replicaLagMaxMs();
+        if (hung) {
+            return;
+        }
+        if (quorum.leaderId() == cluster.nodeId()) {
+            controller.onHeartbeat(cluster.nodeId(), brokerEpoch, now);
+        } else if (!quorum.leaderAddress().isEmpty()) {
+            network.channel().send(quorum.leaderAddress(), Kind.HEARTBEAT,
+                    ByteBuffer.allocate(HEARTBEAT_BYTES).putInt(cluster.nodeId()).putLong(brokerEpoch).array());
+        }
+    }
+
+    private void onHeartbeat(byte[] message) {
+        if (message.length < HEARTBEAT_BYTES) {
+            LOG.warn("Ignoring a heartbeat of {} bytes", message.length);
+            return;
+        }
+        ByteBuffer fields = ByteBuffer.wrap(message);
+        schedule(() -> controller.onHeartbeat(fields.getInt(), fields.getLong(), nowMs.getAsLong()), 0);
+    }
+
+    private void report() {
+        ClusterImage image = cluster.image();
+        BrokerImage self = image.brokers().node(cluster.nodeId()).orElse(null);
+        if (reporting || leaving || hung || self == null || self.epoch() != brokerEpoch) {
+            return;
+        }
+        reportDueMs = nowMs.getAsLong() + REPORT_EVERY_MS;
+        List<Replica> replicas = image.brokers().singleNode() ? List.of() : partitions.replicas();
+        BrokerReports.next(image, self, replicas.stream().map(ReplicationLoop::describe).toList()).ifPresent(change -> {
+            reporting = true;
+            propose(change, (applied, failure) -> {
+                reporting = false;
+                if (failure == null && change instanceof ReplicasFailed failed) {
+                    Set<PartitionId> ids = Set.copyOf(failed.partitions());
+                    replicas.stream().filter(replica -> ids.contains(replica.id())).forEach(replica -> replica.role().reported(failed.failure()));
+                }
+                if (failure == null) {
+                    report();
+                }
+            });
+        });
+    }
+
+    private static LocalReplica describe(Replica replica) {
+        if (replica.mode() == Partition.Mode.OFFLINE) {
+            return new LocalReplica(replica.id(), null, null);
+        }
+        LogView view = replica.view();
+        return new LocalReplica(replica.id(), new LogEnd(view.lastEpoch(), view.endOffset()), replica.role().unreported());
+    }
+
+    /** After an unknown outcome the replicas return the same changes, which are compare-and-set. */
+    private void changeIsrs() {
+        if (changingIsrs) {
+            return;
+        }
+        Map<Replica, IsrChange> changes = new LinkedHashMap<>();
+        for (Replica replica : replicated) {
+            if (changes.size() < ReplicationChange.PARTITIONS_MAX && replica.mode() != Partition.Mode.OFFLINE) {
+                replica.role().isrChange(cluster.image().brokers(), config.replicaLagMaxMs()).ifPresent(change -> changes.put(replica, change));
+            }
+        }
+        if (changes.isEmpty()) {
+            return;
+        }
+        changingIsrs = true;
+        propose(new IsrsChanged(cluster.nodeId(), brokerEpoch, List.copyOf(changes.values())), (applied, failure) -> {
+            changingIsrs = false;
+            if (failure == null) {
+                changes.forEach((replica, change) -> replica.role().onIsrChangeDecided(change));
+                Replica first = changes.keySet().iterator().next();
+                LOG.info("Proposed new ISRs for {} partitions; that of {} is now {}", changes.size(), first, first.role().image().isr());
+            }
+        });
+    }
+
+    private void propose(ReplicationChange change, BiConsumer<ClusterImage, Throwable> then) {
+        cluster.changeReplication(change).whenComplete((image, failure) -> schedule(() -> {
+            if (failure != null) {
+                LOG.warn("A {} record was not applied and will be retried: {}", change.getClass().getSimpleName(), Causes.of(failure).getMessage());
+            }
+            then.accept(image, failure);
+        }, failure == null ? 0 : TICK_MS));
+    }
+
+    /** Controlled shutdown: moves this node's leaderships, then that of the quorum. Blocks for a bounded time. */
+    public void handOver() {
+        CompletableFuture<Object> fenced = new CompletableFuture<>();
+        schedule(() -> {
+            leaving = true;
+fetchers.follow(List.of());
+            if (!config.controlledShutdown() || cluster.applied().brokers().singleNode()) {
+                fenced.complete(null);
+                return;
+            }
+            cluster.changeReplication(new BrokerFenced(cluster.nodeId(), brokerEpoch))
+                    .thenCompose(image -> cluster.resign())
+                    .whenComplete((done, failure) -> fenced.complete(failure));
+        }, 0);
+        long startMs = nowMs.getAsLong();
+        while (true) {
+            try {
+                if (fenced.get(TICK_MS, TimeUnit.MILLISECONDS) instanceof Throwable failure) {
+                    LOG.warn("The controlled shutdown is incomplete: {}", Causes.of(failure).getMessage());
+                }
+                return;
+            } catch (ExecutionException | TimeoutException e) {
+                if (nowMs.getAsLong() - startMs > (cluster.quorum().leaderId() < 0 ? NO_QUORUM_MS : HAND_OVER_MS)) {
+                    LOG.warn("Shutting down without handing over leaderships, because the quorum does not respond"); return; } } catch (InterruptedException e) {
+Thread.currentThread().interrupt();
+return;
+} } }
+
+    @Override
+    public void close() {
+thread.shutdownNow();
+try {
+if (thread.awaitTermination(HAND_OVER_MS, TimeUnit.MILLISECONDS) && fetchers != null) { fetchers.follow(List.of()); }
+} catch (InterruptedException e) {
+Thread.currentThread().interrupt();
+}
+    }
+}

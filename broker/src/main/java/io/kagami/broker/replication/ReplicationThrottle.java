@@ -1,0 +1,53 @@
+package io.kagami.broker.replication;
+
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.partition.Replica;
+import io.kagami.mirror.core.ByteRate;
+import java.util.Arrays;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/** Kafka's replication throttle of one direction. It limits the replicas that a topic lists, and only while the follower is outside the ISR. Thread-safe. */
+public final class ReplicationThrottle {
+    public static final ReplicationThrottle NONE = new ReplicationThrottle("", -1, () -> null, () -> 0);
+
+    private final String replicasKey;
+    private final int self;
+    private final Supplier<ClusterImage> image;
+    private final LongSupplier nowMs;
+    private final ByteRate rate = new ByteRate(ByteRate.UNLIMITED);
+    private volatile boolean limited;
+
+    /** @param replicasKey the topic config that lists the throttled replicas */
+    public ReplicationThrottle(String replicasKey, int self, Supplier<ClusterImage> image, LongSupplier nowMs) {
+        this.replicasKey = replicasKey;
+        this.self = self;
+        this.image = image;
+        this.nowMs = nowMs;
+    }
+
+    public synchronized void bytesPerSecond(long limit) {
+        rate.change(Math.max(1, limit));
+        limited = limit != ByteRate.UNLIMITED;
+    }
+
+    public boolean applies(Replica replica, int follower) {
+        if (!limited || replica.role().image().isr().contains(follower)) {
+            return false;
+        }
+        TopicImage topic = image.get().topics().get(replica.topic());
+        String listed = topic == null ? "" : topic.configs().getOrDefault(replicasKey, "");
+        String own = replica.partition() + ":" + self;
+        return Arrays.stream(listed.split(",")).map(String::trim).anyMatch(entry -> entry.equals("*") || entry.equals(own));
+    }
+
+    /** How long throttled replicas must wait before they transfer more; 0 if they need not. */
+    public synchronized long delayMs() {
+        return rate.delayMs(nowMs.getAsLong());
+    }
+
+    public synchronized void spend(int bytes) {
+        rate.spend(bytes, nowMs.getAsLong());
+    }
+}
