@@ -1,5 +1,6 @@
 package io.kagami.broker;
 
+import io.kagami.broker.cluster.ClusterReader;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kagami.broker.adopt.AdoptionFailed;
@@ -103,7 +104,8 @@ public final class AddScramCommand {
     private static void store(BrokerConfig config, String user, String mechanism, String credential)
             throws IOException {
         InstantSource clock = InstantSource.system();
-        MetadataDirectory.prepare(config);
+        ClusterReader.requireUsableOffline(config.metadataDir(), config.cluster().standalone());
+MetadataDirectory.prepare(config);
         try (Cluster cluster = RaftCluster.start(config.metadataDir(), config.nodeId(), config.clusterId(), clock);
                 AuditLoop audit = new AuditLoop(config.security().auditLog())) {
             new SecurityWriter(cluster, new AuditLog(audit, clock))

@@ -1,5 +1,6 @@
 package io.kagami.broker;
 
+import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.BrokerConfig.Listener;
 import io.kagami.broker.api.ApiVersionsHandler;
 import io.kagami.broker.api.Apis;
@@ -123,7 +124,11 @@ public final class Broker implements AutoCloseable {
     private final AtomicReference<String> missing = new AtomicReference<>("starting");
     private SocketServer server;
     private InetSocketAddress metricsAddress;
-    private Cluster cluster;
+    private RaftCluster cluster;
+private ClusterMember member;
+private volatile String clusterId;
+private boolean served;
+private boolean stoppedCleanly = true;
     private BrokerSecurity security;
     private PartitionTable partitions;
     private volatile LogDirectory dataDirectories;
@@ -168,8 +173,13 @@ public final class Broker implements AutoCloseable {
                         config.nodeId(),
                         config.clusterId(),
                         clock,
-                        failure -> fatal.accept("the metadata log failed", failure)));
+                        failure -> fatal.accept("the metadata log failed", failure),
+                        new ControllerLink(config.cluster(), network, id -> clusterId = id, missing::set)));
         live.adopt(cluster.image());
+        Clocks clocks = clocks();
+        missing.set("registering with the cluster");
+        member = begun("replication", new ClusterMember(config, live, endpoints(), cluster, network, clocks::awakeMs, fatal));
+        begun("clean shutdown mark", this::markCleanShutdown);
         missing.set("recovering the logs in " + config.logDirs());
         LogDirectories logs = begun(
                 "logs",
@@ -179,8 +189,8 @@ public final class Broker implements AutoCloseable {
         begun("connections", server::closeConnections);
         PartitionLoops loops = begun("partition loops", new PartitionLoops(config.partitionLoops(), fatal));
         partitions = new PartitionTable(
-                logs, loops, this::logOptions, () -> live.now().topicDefaults());
-        begun("partitions", partitions::close);
+                logs, loops, this::logOptions, () -> live.now().topicDefaults(), member.localNode());
+begun("partitions", partitions::close);
         cluster.prepare((before, after) -> {
             live.adopt(after);
             partitions.follow(before, after);
@@ -191,9 +201,7 @@ public final class Broker implements AutoCloseable {
         BrokerConfig.Cleaning cleaning = config.cleaning();
         MoveLoops moves = begun("moves", new MoveLoops(logs.moves(), partitions::movable));
         live.follow(now -> moves.bytesPerSecond(live.moveBytesPerSecond()));
-        Clocks clocks = clocks();
-        begun("housekeeping", new HousekeepingLoop(partitions, logs, moves, clocks, cleaning.retentionEveryMs()))
-                .start();
+        begun("housekeeping", new HousekeepingLoop(partitions, logs, moves, clocks, cleaning.retentionEveryMs())).start(() -> member.checkpoint(partitions));
         if (cleaning.enabled()) {
             CleanerLoop cleaner =
                     begun("cleaner", cleaner(cleanerSettings(live.now().cleaning()), clocks.settled()));
@@ -204,9 +212,30 @@ public final class Broker implements AutoCloseable {
         Handler authorized = security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image) : audited;
         apis.set(new ClientQuotas(authorized, () -> cluster.image().security(), registry));
         writePorts();
+        missing.set("waiting to be unfenced by the controller quorum");
+        member.serve(partitions);
+        begun("watermark checkpoint", () -> member.checkpoint(partitions));
+        begun("leaderships", member::handOver);
+        served = true;
         server.start();
         missing.set(null);
         LOG.info("ready: {}", describe());
+    }
+
+    private Map<String, Registration.Endpoint> endpoints() {
+        Map<String, Registration.Endpoint> endpoints = new HashMap<>();
+        for (Listener listener : config.listeners()) {
+            HostPort address = advertised(listener.name());
+            endpoints.put(listener.name(), new Registration.Endpoint(address.host(), address.port()));
+        }
+        return endpoints;
+    }
+
+    /** A start that failed has closed its logs cleanly too, but may hide a crash that the cluster does not know of. */
+    private void markCleanShutdown() throws IOException {
+        if (served && stoppedCleanly) {
+            member.markCleanShutdown();
+        }
     }
 
     private CompletionStage<Void> raiseLeaderEpochs(List<LeaderEpochRaised> raises) {
@@ -294,7 +323,7 @@ public final class Broker implements AutoCloseable {
                         config.nodeId(),
                         advertised(listener).host(),
                         advertised(listener).port()),
-                () -> Instant.ofEpochMilli(clocks.awakeMs()));
+                () -> Instant.ofEpochMilli(clocks.awakeMs()), member.leaderThrottle());
         cluster.listen(fetch::follow);
         OffsetsHandler offsets = new OffsetsHandler(partitions, inflatedBytesMax);
         GroupApis groups =
@@ -565,16 +594,16 @@ public final class Broker implements AutoCloseable {
     /** As {@link #close}; false when a part failed to stop, which is in the log. */
     boolean stop() {
         missing.set("stopping");
-        boolean clean = true;
+        
         while (!started.isEmpty()) {
             Part part = started.pop();
             try {
                 part.closing().close();
             } catch (Exception | Error e) {
-                clean = false;
+                stoppedCleanly = false;
                 LOG.error("stopping the {} failed", part.name(), e);
             }
         }
-        return clean;
+        return stoppedCleanly;
     }
 }

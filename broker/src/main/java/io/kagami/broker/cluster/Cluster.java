@@ -1,5 +1,6 @@
 package io.kagami.broker.cluster;
 
+import io.kagami.raft.Quorum;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
@@ -17,8 +18,8 @@ import java.util.function.BiConsumer;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The cluster's metadata: current image and the changes that may be proposed. Thread-safe; nothing blocks. Stages complete on the raft
- * loop with the image that holds the change, after all listeners have run; a refused change fails with
+ * The cluster's metadata: current image and the changes that may be proposed. Thread-safe; nothing blocks. Stages complete on the
+ * metadata loop with the image that holds the change, after all listeners have run; a refused change fails with
  * {@link io.kagami.mirror.ports.LocalCluster.Refused}.
  */
 public interface Cluster extends AutoCloseable {
@@ -32,10 +33,10 @@ public interface Cluster extends AutoCloseable {
      */
     void prepare(BiConsumer<ClusterImage, ClusterImage> first);
 
-    /** Of the leader of the metadata log; rises with every start. */
+    /** The term of the metadata log. */
     int metadataEpoch();
 
-    /** Called on the raft loop with the image before and after, for every applied change, and once at registration with an empty image before. */
+    /** Called on the metadata loop with the image before and after, for every applied change, and once at registration with an empty image before. */
     void listen(BiConsumer<ClusterImage, ClusterImage> listener);
 
     /** Creates a topic with one replica. A zero id asks for a fresh one; a null mirror makes an ordinary topic. */
@@ -115,6 +116,12 @@ public interface Cluster extends AutoCloseable {
     /** Changes ACLs, credentials or quotas. Returns the state just before the change. */
     CompletionStage<SecurityState> alterSecurity(ClusterRecord.SecurityChange change);
 
-    @Override
-    void close();
+    Quorum quorum();
+
+    /** Only the quorum's leader can change the voters; other nodes refuse with NOT_CONTROLLER. A zero directory id matches any. */
+    CompletionStage<Void> addVoter(int id, Uuid directoryId);
+
+    CompletionStage<Void> removeVoter(int id, Uuid directoryId);
+
+    @Override void close();
 }

@@ -1,5 +1,7 @@
 package io.kagami.broker.cluster;
 
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
@@ -18,7 +20,7 @@ import java.util.function.BiConsumer;
 
 /**
  * The metadata as the raft log's state machine. An entry is {@code int64 session | int64 number | record}: the first two name the
- * proposal for the one who waits for its outcome.
+ * proposal for the one who waits for its outcome. Records are applied on the Raft loop, and published to listeners on another thread.
  */
 final class ClusterMachine implements ReplicatedMachine {
     static final int PROPOSAL_BYTES = 16;
@@ -34,7 +36,8 @@ final class ClusterMachine implements ReplicatedMachine {
     private record Untold(long session, long number, ClusterState before, ClusterState.Applied applied) {}
 
     private final Outcomes outcomes;
-    private final List<BiConsumer<ClusterImage, ClusterImage>> listeners = new ArrayList<>();
+private final Executor publisher;
+    private final List<BiConsumer<ClusterImage, ClusterImage>> listeners = new CopyOnWriteArrayList<>();
     /** Applied, and neither the listeners nor those who wait know. */
     private final List<Untold> untold = new ArrayList<>();
 
@@ -42,12 +45,13 @@ final class ClusterMachine implements ReplicatedMachine {
     private boolean deleting;
 
     private BiConsumer<ClusterImage, ClusterImage> preparation = (before, after) -> {};
-    /** What is applied. On the raft loop alone. */
-    private ClusterState latest = ClusterState.EMPTY;
+    /** What is applied. Written on the Raft loop. */
+private volatile ClusterState latest = ClusterState.EMPTY;
     /** What everybody sees: applied, and prepared for. */
     private volatile ClusterState state = ClusterState.EMPTY;
 
-    ClusterMachine(Outcomes outcomes) {
+    ClusterMachine(Outcomes outcomes, Executor publisher) {
+this.publisher = publisher;
         this.outcomes = outcomes;
     }
 
@@ -55,13 +59,17 @@ final class ClusterMachine implements ReplicatedMachine {
         return state;
     }
 
-    /** On the raft loop. The state is seen by others when this has returned; only the last one that is given counts. */
+    ClusterState latest() {
+return latest;
+}
+
+/** On the publisher. The state is seen by others when this has returned; only the last one that is given counts. */
     void prepare(BiConsumer<ClusterImage, ClusterImage> first) {
         first.accept(ClusterState.EMPTY, state);
         preparation = first;
     }
 
-    /** On the raft loop. */
+    /** On the publisher. */
     void listen(BiConsumer<ClusterImage, ClusterImage> listener) {
         listener.accept(ClusterState.EMPTY, state);
         listeners.add(listener);
@@ -117,14 +125,20 @@ final class ClusterMachine implements ReplicatedMachine {
         ClusterState after = latest;
         boolean changed =
                 told.stream().anyMatch(each -> each.applied().refusal().isEmpty());
-        if (changed) {
-            preparation.accept(before, after);
-        }
+        publisher.execute(() -> {
+            if (changed) {
+                publish(before, after);
+            } else {
+                state = after;
+            }
+            told.forEach(each -> outcomes.applied(each.session(), each.number(), each.before(), each.applied()));
+        });
+    }
+
+    private void publish(ClusterState before, ClusterState after) {
+        preparation.accept(before, after);
         state = after;
-        if (changed) {
-            listeners.forEach(listener -> listener.accept(before, after));
-        }
-        told.forEach(each -> outcomes.applied(each.session(), each.number(), each.before(), each.applied()));
+        listeners.forEach(listener -> listener.accept(before, after));
     }
 
     @Override
@@ -134,15 +148,14 @@ final class ClusterMachine implements ReplicatedMachine {
 
     @Override
     public void restore(long index, byte[] snapshot) {
-        ClusterState before = latest;
+applied();
+ClusterState before = latest;
         ClusterState restored = ClusterSnapshot.decode(snapshot);
         if (restored.index() > index) {
             throw new IllegalStateException(
                     "a snapshot of index " + index + " holds metadata of index " + restored.index());
         }
         latest = restored;
-        preparation.accept(before, restored);
-        state = restored;
-        listeners.forEach(listener -> listener.accept(before, restored));
+        publisher.execute(() -> publish(before, restored));
     }
 }

@@ -2,18 +2,26 @@ package io.kagami.broker.cluster;
 
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.raft.FileRaftStore;
-import io.kagami.raft.RaftStore;
 import io.kagami.raft.StoreFault;
-import io.kagami.raft.core.Entry;
-import io.kagami.raft.disk.ReadOnlyDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Reads the metadata of a broker that does not run, without changing anything in its directory. */
 public final class ClusterReader {
+    /** Why a tool that works on files refuses a node of a larger cluster. */
+    static final String NOT_OFFLINE = "This node belongs to a cluster of several nodes, whose metadata can only be used while it runs."
+            + " Start the cluster and use Kafka's tools, for SCRAM credentials kafka-configs.sh as a super user that has a certificate or a PLAIN password.";
+
     private static final String STATE = "state.raft";
 
     private ClusterReader() {}
+
+    /** An offline tool would found a cluster of one in the empty directory of a node that is configured to join others. */
+    public static void requireUsableOffline(Path directory, boolean standalone) {
+        if (!standalone && !FileRaftStore.belongsToGroup(directory)) {
+            throw new StoreFault(NOT_OFFLINE);
+        }
+    }
 
     /** Whether the directory holds the metadata of a Kagami. */
     public static boolean isMetadata(Path directory) {
@@ -23,25 +31,17 @@ public final class ClusterReader {
     /**
      * The newest state; that of an empty cluster when the directory is absent or new.
      *
-     * @throws StoreFault when the files cannot be read
+     * @throws StoreFault when the files cannot be read, or the node is not the only voter
      */
     public static ClusterState read(Path directory) {
         if (!isMetadata(directory)) {
             return ClusterState.EMPTY;
         }
-        ClusterMachine machine = new ClusterMachine((session, number, before, applied) -> {});
-        try (FileRaftStore store = new FileRaftStore(new ReadOnlyDisk(directory))) {
-            RaftStore.Stored stored = store.load();
-            stored.snapshot()
-                    .ifPresent(snapshot ->
-                            machine.restore(snapshot.index(), snapshot.state().bytes()));
-            for (Entry entry : stored.entries()) {
-                if (entry.kind() == Entry.Kind.COMMAND) {
-                    machine.apply(entry.index(), entry.data());
-                }
-            }
-            machine.applied();
+        ClusterMachine machine = new ClusterMachine((session, number, before, applied) -> {}, Runnable::run);
+        if (!FileRaftStore.replayOffline(directory, machine)) {
+            throw new StoreFault(directory + ": " + NOT_OFFLINE);
         }
+        machine.applied();
         return machine.state();
     }
 }

@@ -1,5 +1,6 @@
 package io.kagami.broker.cluster;
 
+import org.apache.kafka.common.Uuid;
 import io.kagami.log.disk.FileReason;
 import io.kagami.raft.StoreFault;
 import java.io.IOException;
@@ -19,14 +20,17 @@ import java.util.Properties;
 final class IdentityFile {
     private static final String NAME = "meta.properties";
     private static final String VERSION = "1";
+private static final String DIRECTORY_ID = "directory.id";
 
     private IdentityFile() {}
 
-    /** The cluster id in the file, or null when there is no file; the node id in it must be ours. */
-    static String readClusterId(Path directory, int nodeId) {
+    /** Either part is null if the file lacks it: the directory id is written before the node knows its cluster, and older files have none. */
+    record Identity(Uuid directoryId, String clusterId) {}
+
+    /** The node id in the file must be ours. */
+    static Identity read(Path directory, int nodeId) {
         Path file = directory.resolve(NAME);
-        if (!Files.exists(file)) {
-            return null;
+        if (!Files.exists(file)) { return new Identity(null, null);
         }
         Properties properties = new Properties();
         try (var in = Files.newBufferedReader(file)) {
@@ -43,14 +47,22 @@ final class IdentityFile {
             throw new StoreFault(file + " belongs to node.id " + node + ", the configuration says " + nodeId
                     + ". Correct node.id or metadata.log.dir.");
         }
-        return required(properties, "cluster.id", file);
+        if (!properties.containsKey(DIRECTORY_ID)) {
+            return new Identity(null, required(properties, "cluster.id", file));
+        }
+        try {
+            return new Identity(Uuid.fromString(required(properties, DIRECTORY_ID, file)),
+                    properties.containsKey("cluster.id") ? required(properties, "cluster.id", file) : null);
+        } catch (IllegalArgumentException e) {
+            throw new StoreFault(file + " has an invalid directory.id. Restore the file, or delete it to have it written anew.", e);
+        }
     }
 
     /** Atomic and durable. */
-    static void write(Path directory, int nodeId, String clusterId) {
+    static void write(Path directory, int nodeId, Identity identity) {
         Path file = directory.resolve(NAME);
         Path temporary = directory.resolve(NAME + ".tmp");
-        String text = "version=" + VERSION + "\nnode.id=" + nodeId + "\ncluster.id=" + clusterId + "\n";
+        String text = "version=" + VERSION + "\nnode.id=" + nodeId + "\n" + DIRECTORY_ID + "=" + identity.directoryId() + "\n" + (identity.clusterId() == null ? "" : "cluster.id=" + identity.clusterId() + "\n");
         try {
             try (FileChannel out = FileChannel.open(
                     temporary,

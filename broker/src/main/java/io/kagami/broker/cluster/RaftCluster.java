@@ -1,5 +1,10 @@
 package io.kagami.broker.cluster;
 
+import io.kagami.broker.core.cluster.Registration;
+import io.kagami.broker.cluster.IdentityFile.Identity;
+import java.util.UUID;
+import io.kagami.raft.Quorum;
+import io.kagami.raft.Raft;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecord.BrokerConfigChanged;
@@ -37,7 +42,6 @@ import io.kagami.raft.ProposalFailed;
 import io.kagami.raft.RaftLoop;
 import io.kagami.raft.StoreFault;
 import io.kagami.raft.Transport;
-import io.kagami.raft.core.RaftConfig;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -64,39 +68,33 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The cluster's metadata in a Raft group of one. The rules judge a change when it is applied, so the order in the log decides races. */
+/** The cluster's metadata in a Raft group. Any node proposes. The rules judge a change when it is applied, so the order in the log decides races. */
 public final class RaftCluster implements Cluster {
-    private static final Logger LOG = LoggerFactory.getLogger(RaftCluster.class);
+    
     private static final Pattern CLUSTER_ID = Pattern.compile("[a-zA-Z0-9_-]{1,64}");
     private static final int EXIT_CODE_AFTER_FAILURE = 1;
 
     private final int nodeId;
-    /** Distinguishes proposals of this start from those of earlier ones that are replayed. */
-    private final long session;
-
-    private final AtomicLong lastNumber = new AtomicLong();
-    private final Map<Long, Pending<?>> pending = new ConcurrentHashMap<>();
-    /** Of proposals whose outcome is open: they aren't in the metadata yet, and need files as well. */
+    private final Uuid directoryId;
+private final QuorumLink link;
+private final Proposals proposals;
+private final MetadataLoop loop;
+private final ClusterMachine machine;
+private final Consumer<Throwable> fatal;
+/** Of proposals whose outcome is open: they aren't in the metadata yet, and need files as well. */
     private final AtomicLong partitionsOnTheirWay = new AtomicLong();
 
-    private final ClusterMachine machine = new ClusterMachine(this::onApplied);
-    private volatile RaftLoop raft;
+    private volatile Raft raft;
+    private volatile boolean failed;
 
-    /** One who waits for the outcome of a proposal, and how the answer is read from the states before and after. */
-    private record Pending<T>(CompletableFuture<T> outcome, BiFunction<ClusterState, ClusterState, T> answer) {
-        void complete(ClusterState before, ClusterState.Applied applied) {
-            if (applied.refusal().isPresent()) {
-                Refusal refusal = applied.refusal().get();
-                outcome.completeExceptionally(new Refused(refusal.errorCode(), refusal.message()));
-            } else {
-                outcome.complete(answer.apply(before, applied.state()));
-            }
-        }
-    }
-
-    private RaftCluster(int nodeId, long session) {
+    private RaftCluster(int nodeId, Uuid directoryId, QuorumLink link, long session, Consumer<Throwable> fatal) {
         this.nodeId = nodeId;
-        this.session = session;
+        this.directoryId = directoryId;
+        this.link = link;
+        this.fatal = fatal;
+        this.proposals = new Proposals(session);
+        this.loop = new MetadataLoop(this::fail);
+        this.machine = new ClusterMachine(proposals, loop);
     }
 
     /** As the other, ending the process when the metadata log fails. */
@@ -105,33 +103,34 @@ public final class RaftCluster implements Cluster {
                 .halt(EXIT_CODE_AFTER_FAILURE));
     }
 
+    /** Opens the metadata of a stopped node, which must be the only voter. */
+    public static RaftCluster start(Path directory, int nodeId, String clusterIdOrNull, InstantSource clock, Consumer<Throwable> fatal) {
+        return start(directory, nodeId, clusterIdOrNull, clock, fatal, QuorumLink.OFFLINE);
+    }
+
     /**
-     * Replays the metadata log and returns when it takes changes; blocks meanwhile.
+     * Returns when the image has caught up with the metadata log; blocks meanwhile, also while the quorum is missing.
      *
      * @param directory used by the metadata alone; created when missing, locked against a second process
      * @param clusterIdOrNull must equal the stored one; null takes that, or a new one at the first start
-     * @param fatal called on the raft loop when the metadata log has failed: the process should end, its replay is the remedy
+     * @param fatal called when the metadata log has failed: the process should end, its replay is the remedy
      * @throws StoreFault when the directory cannot be used, naming the file and what to do
      */
     public static RaftCluster start(
-            Path directory, int nodeId, String clusterIdOrNull, InstantSource clock, Consumer<Throwable> fatal) {
-        if (clusterIdOrNull != null && !CLUSTER_ID.matcher(clusterIdOrNull).matches()) {
+            Path directory, int nodeId, String clusterIdOrNull, InstantSource clock, Consumer<Throwable> fatal, QuorumLink link) { if (clusterIdOrNull != null && !CLUSTER_ID.matcher(clusterIdOrNull).matches()) {
             throw new StoreFault("Invalid cluster.id '" + clusterIdOrNull + "': it must match " + CLUSTER_ID + ".");
         }
         FileRaftStore store = FileRaftStore.open(directory);
-        String inFile;
+        Identity identity;
         try {
-            inFile = IdentityFile.readClusterId(directory, nodeId);
-            requireSameCluster(directory, inFile, clusterIdOrNull, "meta.properties");
+            identity = identify(directory, nodeId, clusterIdOrNull);
         } catch (RuntimeException e) {
             store.close();
             throw e;
         }
-        RaftCluster cluster =
-                new RaftCluster(nodeId, clock.millis() << 20 ^ Uuid.randomUuid().hashCode());
-        cluster.raft = RaftLoop.start(RaftConfig.single(nodeId), store, Transport.none(), cluster.machine, fatal);
+        RaftCluster cluster = new RaftCluster(nodeId, identity.directoryId(), link, clock.millis() << 20 ^ Uuid.randomUuid().getLeastSignificantBits(), fatal);
         try {
-            cluster.settleClusterId(directory, inFile, clusterIdOrNull);
+            cluster.join(directory, store, identity, clusterIdOrNull);
             return cluster;
         } catch (RuntimeException e) {
             cluster.close();
@@ -139,31 +138,93 @@ public final class RaftCluster implements Cluster {
         }
     }
 
-    private void settleClusterId(Path directory, String inFile, String configured) {
-        String inLog = machine.state().clusterId();
-        if (inLog == null) {
-            if (inFile != null) {
-                throw new StoreFault(
-                        directory + " has a meta.properties of cluster " + inFile
-                                + " but its metadata log is empty. Restore the log from a backup, or empty the directory to create a new cluster.");
-            }
-            String chosen = configured != null ? configured : Uuid.randomUuid().toString();
-            propose(new ClusterIdSet(chosen)).toCompletableFuture().join();
-            LOG.atInfo().addKeyValue("clusterId", chosen).log("Initialized a new cluster");
-        } else {
-            requireSameCluster(directory, inLog, configured, "the metadata log");
-            requireSameCluster(directory, inLog, inFile, "the metadata log");
+    /** The directory id is durable before the Raft group can learn it. */
+    private static Identity identify(Path directory, int nodeId, String configured) {
+        Identity stored = IdentityFile.read(directory, nodeId);
+        ClusterJoin.requireSameCluster(directory, stored.clusterId(), configured, "meta.properties");
+        if (stored.directoryId() != null) {
+            return stored;
         }
-        if (inFile == null) {
-            IdentityFile.write(directory, nodeId, machine.state().clusterId());
+        Uuid directoryId = FileRaftStore.owner(directory)
+                .map(owner -> new Uuid(owner.directoryId().getMostSignificantBits(), owner.directoryId().getLeastSignificantBits()))
+                .orElseGet(Uuid::randomUuid);
+        Identity completed = new Identity(directoryId, stored.clusterId());
+        IdentityFile.write(directory, nodeId, completed);
+        return completed;
+    }
+
+    private void join(Path directory, FileRaftStore store, Identity identity, String configured) {
+        String expected = configured != null ? configured : identity.clusterId();
+        raft = RaftLoop.start(link.config(nodeId, toJava(directoryId)).withClusterId(configured), store, link, machine, this::fail);
+        link.connect(expected, raft::receive);
+        loop.await(() -> {});
+        String clusterId = new ClusterJoin(this, link).settleClusterId(directory, identity.clusterId(), configured);
+        link.connect(clusterId, raft::receive);
+        if (identity.clusterId() == null) {
+            IdentityFile.write(directory, nodeId, new Identity(directoryId, clusterId));
         }
     }
 
-    private static void requireSameCluster(Path directory, String known, String other, String where) {
-        if (known != null && other != null && !known.equals(other)) {
-            throw new StoreFault(directory + " belongs to the cluster " + known + " (" + where + "), not to " + other
-                    + ". Correct cluster.id or metadata.log.dir.");
-        }
+    private void fail(Throwable failure) {
+        failed = true;
+        proposals.abandon(failure);
+        fatal.accept(failure);
+    }
+
+    boolean failed() {
+        return failed;
+    }
+
+    public Uuid directoryId() {
+        return directoryId;
+    }
+
+    /**
+     * Registers this node, fenced, and returns its broker epoch once the image has it. Blocks.
+     *
+     * @param patienceMs how long to wait for the session of another process with the same node id to end
+     * @throws StoreFault if the cluster refuses the node
+     */
+    public long register(Registration node, long cleanEpoch, long patienceMs) {
+        return new ClusterJoin(this, link).register(node, cleanEpoch, patienceMs);
+    }
+
+    /** The newest applied image. It is ahead of {@link #image} while the partitions are catching up with it. */
+    public ClusterImage applied() {
+        return machine.latest();
+    }
+
+    /** How long the listeners have been busy with one change, or 0. */
+    public long listenersBusyMs() {
+        return loop.busyMs();
+    }
+
+    @Override
+    public Quorum quorum() {
+        return raft.quorum();
+    }
+
+    @Override
+    public CompletionStage<Void> addVoter(int id, Uuid voterDirectoryId) {
+        return translated(raft.addVoter(id, toJava(voterDirectoryId)));
+    }
+
+    @Override
+    public CompletionStage<Void> removeVoter(int id, Uuid voterDirectoryId) {
+        return translated(raft.removeVoter(id, toJava(voterDirectoryId)));
+    }
+
+    /** Hands the leadership of the quorum to another voter, if this node has it. */
+    public CompletionStage<Void> resign() {
+        return translated(raft.resign());
+    }
+
+    private static CompletionStage<Void> translated(CompletionStage<Void> outcome) {
+        return outcome.exceptionallyCompose(failure -> CompletableFuture.failedFuture(Proposals.refusedBecause(failure)));
+    }
+
+    private static UUID toJava(Uuid id) {
+        return new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
     }
 
     @Override
@@ -184,24 +245,13 @@ public final class RaftCluster implements Cluster {
     /** Blocks as {@link #listen} does. */
     @Override
     public void prepare(BiConsumer<ClusterImage, ClusterImage> first) {
-        register(() -> machine.prepare(first));
+        loop.await(() -> machine.prepare(first));
     }
 
-    /** Blocks until the listener has seen the current image, unless called on the raft loop, where it sees it soon. */
+    /** Blocks until the listener has seen the current image. */
     @Override
     public void listen(BiConsumer<ClusterImage, ClusterImage> listener) {
-        register(() -> machine.listen(listener));
-    }
-
-    private void register(Runnable registration) {
-        CompletableFuture<Long> registered = raft.onLoop(registration);
-        if (!Thread.currentThread().getName().equals(RaftLoop.THREAD_NAME)) {
-            try {
-                registered.join();
-            } catch (CompletionException e) {
-                throw new IllegalStateException("cannot register a metadata listener", Causes.of(e));
-            }
-        }
+        loop.await(() -> machine.listen(listener));
     }
 
     @Override
@@ -234,6 +284,9 @@ public final class RaftCluster implements Cluster {
     @Override
     public CompletionStage<ClusterImage> createInternalTopic(
             String name, int partitions, Map<String, String> configs, int replicationFactor) {
+        if (!image().brokers().nodes().isEmpty() && quorum().voters().stream().anyMatch(voter -> image().brokers().node(voter.node().id()).isEmpty())) {
+            return CompletableFuture.failedFuture(new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), "Not all voters of the new cluster have registered yet."));
+        }
         int possible = Math.max(1, image().brokers().all().size());
         return createTopic(name, partitions, configs, Placement.automatic(Math.min(replicationFactor, possible)));
     }
@@ -377,7 +430,11 @@ public final class RaftCluster implements Cluster {
 
     @Override
     public void close() {
-        raft.close();
+        try (loop) {
+if (raft != null) {
+raft.close();
+}
+}
     }
 
     private CompletionStage<ClusterImage> propose(ClusterRecord record) {
@@ -385,38 +442,6 @@ public final class RaftCluster implements Cluster {
     }
 
     private <T> CompletionStage<T> propose(ClusterRecord record, BiFunction<ClusterState, ClusterState, T> answer) {
-        byte[] bytes = ClusterRecordCodec.encode(record);
-        long number = lastNumber.incrementAndGet();
-        CompletableFuture<T> outcome = new CompletableFuture<>();
-        pending.put(number, new Pending<>(outcome, answer));
-        ByteBuffer entry = ByteBuffer.allocate(ClusterMachine.PROPOSAL_BYTES + bytes.length);
-        entry.putLong(session).putLong(number).put(bytes);
-        raft.propose(entry.array()).whenComplete((index, failure) -> {
-            if (failure != null && pending.remove(number) != null) {
-                outcome.completeExceptionally(refusedBecause(failure));
-            }
-        });
-        return outcome;
-    }
-
-    private void onApplied(long fromSession, long number, ClusterState before, ClusterState.Applied applied) {
-        Pending<?> waiting = fromSession == session ? pending.remove(number) : null;
-        if (waiting != null) {
-            waiting.complete(before, applied);
-        }
-    }
-
-    private static Refused refusedBecause(Throwable failure) {
-        if (failure instanceof ProposalFailed proposal) {
-            Errors error =
-                    switch (proposal.reason()) {
-                        case NOT_LEADER -> Errors.NOT_CONTROLLER;
-                        case OVERLOADED -> Errors.THROTTLING_QUOTA_EXCEEDED;
-                        case TOO_LARGE -> Errors.INVALID_REQUEST;
-                        case OUTCOME_UNKNOWN -> Errors.REQUEST_TIMED_OUT;
-                    };
-            return new Refused(error.code(), proposal.getMessage());
-        }
-        return new Refused(Errors.UNKNOWN_SERVER_ERROR.code(), String.valueOf(failure));
-    }
+        return proposals.propose(raft::propose, record, answer);
+}
 }

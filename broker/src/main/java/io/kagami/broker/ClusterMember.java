@@ -1,0 +1,88 @@
+package io.kagami.broker;
+
+import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.config.ClusterConfig;
+import io.kagami.broker.config.DynamicBrokerConfig;
+import io.kagami.broker.core.cluster.Registration;
+import io.kagami.broker.core.cluster.Registration.Endpoint;
+import io.kagami.broker.partition.LocalNode;
+import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.peer.ClusterNetwork;
+import io.kagami.broker.replication.ReplicationFiles;
+import io.kagami.broker.replication.ReplicationLoop;
+import io.kagami.broker.replication.ReplicationThrottle;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+
+/** A broker's registration and replication, from before its logs are opened until after they are closed. */
+final class ClusterMember implements AutoCloseable {
+    /** A crashed predecessor's session ends within one timeout, or within two if the controller changes meanwhile. */
+    private static final int SESSIONS_TO_WAIT = 3;
+
+    private final RaftCluster cluster;
+    private final LongSupplier nowMs;
+    private final ReplicationFiles files;
+    private final long brokerEpoch;
+    private final ReplicationLoop loop;
+    private final ReplicationThrottle leaderThrottle;
+    private final ReplicationThrottle followerThrottle;
+
+    /** Registers the node; blocks until it is registered. */
+    ClusterMember(BrokerConfig config, DynamicBrokerConfig live, Map<String, Endpoint> endpoints, RaftCluster cluster, ClusterNetwork network,
+            LongSupplier nowMs, BiConsumer<String, Throwable> fatal) {
+        this.cluster = cluster;
+        this.nowMs = nowMs;
+        this.files = new ReplicationFiles(config.metadataDir());
+        ClusterConfig settings = config.cluster();
+        Registration node = new Registration(config.nodeId(), cluster.directoryId(), settings.broker(), endpoints, settings.rack(), settings.minIsr(),
+                settings.uncleanElection(), Registration.VERSION);
+        this.brokerEpoch = cluster.register(node, files.cleanEpoch(), (long) SESSIONS_TO_WAIT * settings.sessionTimeoutMs());
+        this.leaderThrottle = new ReplicationThrottle("leader.replication.throttled.replicas", config.nodeId(), cluster::image, nowMs);
+        this.followerThrottle = new ReplicationThrottle("follower.replication.throttled.replicas", config.nodeId(), cluster::image, nowMs);
+        live.follow(now -> {
+            leaderThrottle.bytesPerSecond(live.leaderBytesPerSecond());
+            followerThrottle.bytesPerSecond(live.followerBytesPerSecond());
+        });
+        this.loop = new ReplicationLoop(cluster, settings, network, brokerEpoch, nowMs, fatal);
+    }
+
+    LocalNode localNode() {
+        return new LocalNode(cluster.nodeId(), nowMs, files.watermarks());
+    }
+
+    ReplicationThrottle leaderThrottle() {
+        return leaderThrottle;
+    }
+
+    /** Starts to replicate, and blocks until the node is unfenced. */
+    void serve(PartitionTable partitions) {
+        loop.serve(partitions, followerThrottle).join();
+    }
+
+    void checkpoint(PartitionTable partitions) {
+        try {
+            files.checkpoint(partitions.replicas());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    void handOver() {
+        loop.handOver();
+    }
+
+    /** To be called only if every log was flushed and closed. */
+    void markCleanShutdown() throws IOException {
+        if (!cluster.applied().brokers().singleNode()) {
+            files.markCleanShutdown(brokerEpoch);
+        }
+    }
+
+    @Override
+    public void close() {
+        loop.close();
+    }
+}

@@ -1,0 +1,85 @@
+package io.kagami.broker;
+
+import io.kagami.broker.cluster.QuorumLink;
+import io.kagami.broker.config.ClusterConfig;
+import io.kagami.broker.peer.ClusterNetwork;
+import io.kagami.broker.peer.ControllerChannel.Kind;
+import io.kagami.raft.Node;
+import io.kagami.raft.Quorum;
+import io.kagami.raft.RaftConfig;
+import io.kagami.raft.StoreFault;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Connects the metadata log to the controller listeners of the other nodes, and says what a starting node waits for. */
+final class ControllerLink implements QuorumLink {
+    private static final Logger LOG = LoggerFactory.getLogger(ControllerLink.class);
+    private static final long FIRST_WARNING_SECONDS = 5;
+    private static final long WARN_EVERY_SECONDS = 30;
+
+    private final ClusterConfig config;
+    private final ClusterNetwork network;
+    private final Consumer<String> onClusterId;
+    private final Consumer<String> onStatus;
+    private String clusterId;
+    private long warningDueNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(FIRST_WARNING_SECONDS);
+
+    ControllerLink(ClusterConfig config, ClusterNetwork network, Consumer<String> onClusterId, Consumer<String> onStatus) {
+        this.config = config;
+        this.network = network;
+        this.onClusterId = onClusterId;
+        this.onStatus = onStatus;
+    }
+
+    @Override
+    public RaftConfig config(int nodeId, UUID directoryId) {
+        Node self = new Node(nodeId, directoryId, network.controllerAddress());
+        if (!config.voters().isEmpty()) {
+            return RaftConfig.founding(self, config.voters());
+        }
+        return config.standalone() ? RaftConfig.single(self) : RaftConfig.joining(self, config.bootstrapServers()).withVoterRole(config.controller());
+    }
+
+    @Override
+    public void send(String address, byte[] message) {
+        network.channel().send(address, Kind.RAFT, message);
+    }
+
+    @Override
+    public void connect(String knownClusterId, Consumer<byte[]> receiver) {
+        clusterId = knownClusterId;
+        onClusterId.accept(knownClusterId);
+        network.channel().receive(Kind.RAFT, receiver);
+    }
+
+    @Override
+    public void onWaiting(Quorum quorum) {
+        requireOwnCluster();
+        List<String> reasons = new ArrayList<>(network.channel().problems());
+        if (!quorum.problem().isEmpty()) {
+            reasons.add(0, quorum.problem());
+        }
+        String status = "waiting for the controller quorum. " + String.join(" ", reasons);
+        onStatus.accept(status.strip());
+        if (System.nanoTime() - warningDueNanos >= 0) {
+            warningDueNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(WARN_EVERY_SECONDS);
+            LOG.warn("This node is {}", status.strip());
+        }
+    }
+
+    /** One misconfigured peer must not stop a node, so a founder gives up only when a majority of the voters is of another cluster. */
+    private void requireOwnCluster() {
+        List<String> contacts = config.voters().isEmpty() ? config.bootstrapServers() : List.copyOf(config.voters().values());
+        List<String> foreign = contacts.stream().map(network.channel()::foreignCluster).flatMap(Optional::stream).toList();
+        if (foreign.size() > contacts.size() / 2) {
+            throw new StoreFault("This node has the cluster id " + clusterId + ", but the controllers at " + String.join(",", contacts)
+                    + " belong to the cluster " + foreign.get(0) + ". Correct cluster.id, the quorum's addresses or the data directories.");
+        }
+    }
+}

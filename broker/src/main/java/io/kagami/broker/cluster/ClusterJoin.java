@@ -1,0 +1,121 @@
+package io.kagami.broker.cluster;
+
+import io.kagami.broker.core.cluster.BrokerImage;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.ClusterRecord.ClusterIdSet;
+import io.kagami.broker.core.cluster.Registration;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.raft.StoreFault;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The blocking steps by which a starting node finds its cluster and registers. They wait for the quorum without a limit, and touch no log. */
+final class ClusterJoin {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterJoin.class);
+    private static final long POLL_MS = 200;
+    private static final Set<Errors> RETRIED = Set.of(Errors.NOT_CONTROLLER, Errors.REQUEST_TIMED_OUT, Errors.THROTTLING_QUOTA_EXCEEDED);
+
+    private final RaftCluster cluster;
+    private final QuorumLink link;
+
+    ClusterJoin(RaftCluster cluster, QuorumLink link) {
+        this.cluster = cluster;
+        this.link = link;
+    }
+
+    /** Catches up with the metadata log, and names the cluster if it is new. Returns the cluster id. */
+    String settleClusterId(Path directory, String inFile, String configured) {
+        if (!cluster.quorum().leading()) {
+            await(cluster::barrier);
+        }
+        if (cluster.image().clusterId() == null) {
+            if (inFile != null) {
+                throw new StoreFault(directory + " has a meta.properties of cluster " + inFile
+                        + " but its metadata log is empty. Restore the log from a backup, or empty the directory to create a new cluster.");
+            }
+            name(configured != null ? configured : Uuid.randomUuid().toString());
+        }
+        String inLog = cluster.image().clusterId();
+        requireSameCluster(directory, inLog, configured, "the metadata log");
+        requireSameCluster(directory, inLog, inFile, "the metadata log");
+        return inLog;
+    }
+
+    private void name(String clusterId) {
+        try {
+            await(() -> cluster.change(new ClusterIdSet(clusterId)));
+            LOG.atInfo().addKeyValue("clusterId", clusterId).log("Initialized a new cluster");
+        } catch (Refused e) {
+            // Another founder was first.
+            if (cluster.image().clusterId() == null) {
+                throw e;
+            }
+        }
+    }
+
+    static void requireSameCluster(Path directory, String known, String other, String where) {
+        if (known != null && other != null && !known.equals(other)) {
+            throw new StoreFault(directory + " belongs to the cluster " + known + " (" + where + "), not to " + other
+                    + ". Correct cluster.id or metadata.log.dir.");
+        }
+    }
+
+    /**
+     * Returns the new broker epoch.
+     *
+     * @param patienceMs how long the session of a previous process with the same id and another directory may last
+     */
+    long register(Registration node, long cleanEpoch, long patienceMs) {
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
+        while (cluster.image().brokers().node(node.id()).filter(other -> isRunningRival(other, node)).isPresent()
+                && System.nanoTime() - deadline < 0) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
+        }
+        try {
+            return await(() -> cluster.changeReplication(new BrokerRegistered(node, cleanEpoch))).brokers().epoch(node.id());
+        } catch (Refused e) {
+            throw new StoreFault(e.getMessage(), e);
+        }
+    }
+
+    private static boolean isRunningRival(BrokerImage registered, Registration node) {
+        return !registered.fenced() && !registered.registration().directoryId().equals(node.directoryId());
+    }
+
+    /** Repeats the proposal until it has an outcome. */
+    private ClusterImage await(Supplier<CompletionStage<ClusterImage>> proposal) {
+        CompletableFuture<ClusterImage> outcome = proposal.get().toCompletableFuture();
+        while (true) {
+            try {
+                return outcome.get(POLL_MS, TimeUnit.MILLISECONDS);
+            } catch (TimeoutException e) {
+                if (!cluster.quorum().leading()) {
+                    link.onWaiting(cluster.quorum());
+                }
+            } catch (ExecutionException e) {
+                if (!(e.getCause() instanceof Refused refused)) {
+                    throw new IllegalStateException("A metadata change failed", e.getCause());
+                }
+                if (cluster.failed() || !RETRIED.contains(Errors.forCode(refused.errorCode()))) {
+                    throw refused;
+                }
+                outcome = proposal.get().toCompletableFuture();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new IllegalStateException("Interrupted while waiting for the quorum", e);
+            }
+        }
+    }
+}
