@@ -1,0 +1,232 @@
+package io.kagami.broker.cluster;
+
+import io.kagami.broker.core.cluster.BrokerImage;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.ClusterRecord;
+import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.Registration;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
+import io.kagami.broker.core.cluster.ReplicationChange.Failure;
+import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
+import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
+import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.replication.BrokerReports;
+import io.kagami.broker.core.replication.BrokerSessions;
+import io.kagami.raft.FileRaftStore;
+import io.kagami.raft.Node;
+import io.kagami.raft.Quorum;
+import io.kagami.raft.RaftConfig;
+import io.kagami.raft.Replica;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+
+/** One run of a simulated broker, from its start to its crash or shutdown. It drives MicroRaft and the real cores as the replication loop does. */
+final class SimBroker {
+    private static final long SESSION_MS = 6_000;
+    private static final long HEARTBEAT_MS = 1_000;
+    private static final long LAG_MAX_MS = 4_000;
+    private static final RaftConfig.Limits LIMITS = new RaftConfig.Limits(1 << 16, 256, 1 << 16, 16, 1 << 16, 256);
+
+    /** What outlives a run. */
+    static final class Storage {
+        final MemoryDisk metadata = new MemoryDisk();
+        final Map<PartitionId, SimLog> logs = new HashMap<>();
+        long cleanEpoch = -1;
+    }
+
+    final int id;
+    final Map<PartitionId, SimReplica> replicas = new LinkedHashMap<>();
+    long epoch = -1;
+    long pausedUntilMs;
+    /** The metadata listeners wait for a disk until then. */
+    long imageLagsUntilMs;
+
+    private final SimCluster world;
+    private final Storage storage;
+    private final Deque<Runnable> unpublished = new ArrayDeque<>();
+    private final Proposals proposals;
+    private final ClusterMachine machine;
+    private final Replica raft;
+    private BrokerSessions sessions;
+    private long sessionsTerm;
+    private long heartbeatDueMs;
+    private boolean reporting;
+    private boolean changingIsrs;
+    private boolean leaving;
+
+    SimBroker(SimCluster world, int id, Storage storage) {
+        this.world = world;
+        this.id = id;
+        this.storage = storage;
+        this.proposals = new Proposals(world.random.nextLong());
+        this.machine = new ClusterMachine(proposals, unpublished::add);
+        RaftConfig config = RaftConfig.founding(new Node(id, new UUID(1, id), Integer.toString(id)), SimCluster.VOTERS).withLimits(LIMITS);
+        this.raft = new Replica(
+                config,
+                new FileRaftStore(storage.metadata),
+                (address, message) -> world.send(id, Integer.parseInt(address), peer -> peer.receive(message)),
+                machine,
+                () -> world.nowMs,
+                new Random(world.random.nextLong()));
+    }
+
+    void start() {
+        machine.listen((before, after) -> world.auditor.check((ClusterState) after));
+        raft.start();
+        register();
+    }
+
+    private void register() {
+        Registration node = new Registration(id, new Uuid(1, id), true, Map.of(), null, SimCluster.MIN_ISR, false, Registration.VERSION);
+        propose(new BrokerRegistered(node, storage.cleanEpoch), image -> {
+            if (image == null) {
+                register();
+                return;
+            }
+            epoch = image.brokers().epoch(id);
+            List<PartitionId> found = List.copyOf(storage.logs.keySet());
+            machine.prepare((before, after) -> follow(after));
+            replicas.values().stream().filter(replica -> !found.contains(replica.id)).forEach(replica -> replica.unreported = Failure.LOST);
+        });
+    }
+
+    /** The consumer gets null if the record was refused or its outcome is unknown. */
+    void propose(ClusterRecord record, Consumer<ClusterImage> then) {
+        world.watch(proposals.propose(raft::propose, record, (before, after) -> after).handle((image, failure) -> {
+            then.accept(image);
+            return null;
+        }));
+    }
+
+    ClusterImage image() {
+        return machine.state();
+    }
+
+    private void follow(ClusterImage image) {
+        for (TopicImage topic : image.topics().values()) {
+            for (int i = 0; i < topic.partitions(); i++) {
+                PartitionId partition = new PartitionId(topic.id(), i);
+                if (topic.partition(i).replicas().contains(id)) {
+                    replicas.computeIfAbsent(partition, key -> new SimReplica(world, this, key, storage.logs.computeIfAbsent(key, any -> new SimLog())))
+                            .follow(topic.partition(i), image.policy(topic).minIsr(topic.partition(i)));
+                } else {
+                    replicas.remove(partition);
+                    storage.logs.remove(partition);
+                }
+            }
+        }
+    }
+
+    private void receive(byte[] message) {
+        raft.receive(message);
+        runRaft();
+    }
+
+    private void runRaft() {
+        raft.work();
+        while (world.nowMs >= imageLagsUntilMs && !unpublished.isEmpty()) {
+            unpublished.remove().run();
+        }
+    }
+
+    void later(long delayMs, Runnable task) {
+        world.deliver(delayMs, id, current -> {
+            if (current == this) {
+                task.run();
+            }
+        });
+    }
+
+    void tick() {
+        if (epoch >= 0) {
+            control(raft.quorum());
+            heartbeat(raft.quorum());
+            report();
+            changeIsrs();
+            List.copyOf(replicas.values()).forEach(SimReplica::work);
+        }
+        runRaft();
+    }
+
+    private void control(Quorum quorum) {
+        if (!quorum.leading()) {
+            sessions = null;
+            return;
+        }
+        if (sessions == null || sessionsTerm != quorum.term()) {
+            sessions = new BrokerSessions(SESSION_MS);
+            sessionsTerm = quorum.term();
+        }
+        sessions.expire(machine.latest().brokers(), world.nowMs).forEach(fenced -> propose(fenced, image -> {}));
+    }
+
+    private void heartbeat(Quorum quorum) {
+        if (world.nowMs >= heartbeatDueMs && quorum.leaderId() >= 0) {
+            heartbeatDueMs = world.nowMs + HEARTBEAT_MS;
+            world.send(id, quorum.leaderId(), controller -> {
+                if (controller.sessions != null) {
+                    controller.sessions.onHeartbeat(id, epoch, world.nowMs);
+                }
+            });
+        }
+    }
+
+    private void report() {
+        BrokerImage self = image().brokers().node(id).orElseThrow();
+        if (reporting || leaving) {
+            return;
+        }
+        BrokerReports.next(image(), self, replicas.values().stream().map(SimReplica::describe).toList()).ifPresent(change -> {
+            reporting = true;
+            propose(change, image -> {
+                reporting = false;
+                if (image != null && change instanceof ReplicasFailed failed) {
+                    replicas.values().stream()
+                            .filter(replica -> failed.partitions().contains(replica.id) && replica.unreported == failed.failure())
+                            .forEach(replica -> replica.unreported = null);
+                }
+            });
+        });
+    }
+
+    private void changeIsrs() {
+        if (changingIsrs) {
+            return;
+        }
+        Map<SimReplica, IsrChange> changes = new LinkedHashMap<>();
+        replicas.values().stream()
+                .filter(replica -> !replica.offline)
+                .forEach(replica -> replica.state.isrChange(image().brokers(), world.nowMs, LAG_MAX_MS).ifPresent(change -> changes.put(replica, change)));
+        if (!changes.isEmpty()) {
+            changingIsrs = true;
+            propose(new IsrsChanged(id, epoch, List.copyOf(changes.values())), image -> {
+                changingIsrs = false;
+                if (image != null) {
+                    changes.forEach((replica, change) -> replica.state.onIsrChangeDecided(change));
+                }
+            });
+        }
+    }
+
+    /** A controlled shutdown, which ends the run whatever the outcome. */
+    void shutDown() {
+        leaving = true;
+        propose(new BrokerFenced(id, epoch), image -> {
+            if (replicas.values().stream().noneMatch(replica -> replica.offline || replica.unreported != null)) {
+                storage.cleanEpoch = epoch;
+            }
+            later(0, () -> world.stop(id));
+        });
+    }
+}
