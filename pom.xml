@@ -41,6 +41,7 @@
     <re2j.version>1.8</re2j.version>
     <jackson.version>2.22.4</jackson.version>
     <jose4j.version>0.9.7</jose4j.version>
+    <microraft.version>0.9</microraft.version>
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.38</logback.version>
     <junit.version>5.14.4</junit.version>
@@ -97,6 +98,11 @@
           <exclusion><groupId>com.github.jnr</groupId><artifactId>*</artifactId></exclusion>
           <exclusion><groupId>org.ow2.asm</groupId><artifactId>*</artifactId></exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.microraft</groupId><artifactId>microraft</artifactId><version>${microraft.version}</version>
+        <!-- asks for SLF4J 1.7 and runs on 2.0 -->
+        <exclusions><exclusion><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></exclusion></exclusions>
       </dependency>
       <dependency><groupId>org.bitbucket.b_c</groupId><artifactId>jose4j</artifactId><version>${jose4j.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>

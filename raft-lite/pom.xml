@@ -8,6 +8,7 @@
   <description>The metadata log: one Raft group</description>
 
   <dependencies>
+    <dependency><groupId>io.microraft</groupId><artifactId>microraft</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
   </dependencies>
 </project>

@@ -2,29 +2,30 @@ package io.kagami.raft;
 
 import io.kagami.raft.core.Entry;
 import io.kagami.raft.core.HardState;
+import io.kagami.raft.core.Membership;
+import io.kagami.raft.core.MembershipChange;
+import io.kagami.raft.core.Proposal;
+import io.kagami.raft.core.Snapshot;
 import io.kagami.raft.disk.Disk;
 import io.kagami.raft.disk.FileDisk;
+import io.kagami.raft.disk.ReadOnlyDisk;
 import io.kagami.raft.disk.ReservedDisk;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * The store in one directory: {@code state.raft} (term and vote), {@code log-*.raft} ({@link Frames}), {@code snapshot-*.raft}
+ * The store in one directory: {@code state.raft} and {@code group.raft} ({@link StateFile}), {@code log-*.raft} ({@link Frames}), {@code snapshot-*.raft}
  * ({@link SnapshotFiles}). Every small file is replaced atomically: written aside, forced, renamed, directory forced.
  */
 public final class FileRaftStore implements RaftStore {
-    private static final String STATE = "state.raft";
-    private static final String STATE_TEMPORARY = "state.tmp";
-    private static final int STATE_MAGIC = 0x4B525354;
-    private static final short STATE_VERSION = 1;
-    private static final int STATE_BYTES = 24;
     /** A log file is rolled beyond this; recovery reads one file at a time into memory. */
     private static final long LOG_FILE_BYTES = 32L << 20;
 
     private final Disk disk;
+    private final StateFile state;
     private final LogFiles log;
     private final SnapshotFiles snapshots;
     private boolean broken;
@@ -36,6 +37,7 @@ public final class FileRaftStore implements RaftStore {
 
     FileRaftStore(Disk disk, long logFileBytes) {
         this.disk = disk;
+        this.state = new StateFile(disk);
         this.log = new LogFiles(disk, logFileBytes);
         this.snapshots = new SnapshotFiles(disk);
     }
@@ -50,14 +52,74 @@ public final class FileRaftStore implements RaftStore {
         }
     }
 
+    /** Whether the directory holds the store of a node that has founded or joined a group. */
+    public static boolean belongsToGroup(Path directory) {
+        return Files.exists(directory.resolve(StateFile.NAME));
+    }
+
+    /** The node that the store belongs to; empty if it belongs to no group or is of version 1. Changes nothing. */
+    public static Optional<Node> owner(Path directory) {
+        if (!belongsToGroup(directory)) {
+            return Optional.empty();
+        }
+        try (FileRaftStore store = new FileRaftStore(new ReadOnlyDisk(directory))) {
+            return store.attempt("read the metadata log", store.state::read)
+                    .map(HardState::seat)
+                    .map(HardState.Seat::owner);
+        }
+    }
+
+    /**
+     * Replays the store of a stopped node without changing it. Only a sole voter knows offline that its whole log is committed.
+     *
+     * @return false, with nothing applied, unless the store is that of the only voter of its group
+     */
+    public static boolean replayOffline(Path directory, ReplicatedMachine machine) {
+        if (!belongsToGroup(directory)) {
+            return false;
+        }
+        Stored stored;
+        try (FileRaftStore store = new FileRaftStore(new ReadOnlyDisk(directory))) {
+            stored = store.load();
+        }
+        if (!soleVoter(stored)) {
+            return false;
+        }
+        stored.snapshot().ifPresent(snapshot -> machine.restore(snapshot.index(), snapshot.state()));
+        for (Entry entry : stored.entries()) {
+            Proposal.command(entry).ifPresent(command -> machine.apply(entry.index(), command));
+        }
+        machine.applied();
+        return true;
+    }
+
+    private static boolean soleVoter(Stored stored) {
+        HardState.Seat seat = stored.hardState().seat();
+        if (seat == null) {
+            return true;
+        }
+        Membership latest = stored.snapshot().map(Snapshot::membership).orElse(seat.founders());
+        for (Entry entry : stored.entries()) {
+            if (entry.kind() == Entry.Kind.MEMBERSHIP) {
+                latest = MembershipChange.of(entry).result();
+            }
+        }
+        return seat.member() && latest.isSoleVoter(seat.owner());
+    }
+
     @Override
     public Stored load() {
         return attempt("read the metadata log", () -> {
-            Optional<HardState> hardState = readState();
+            Optional<HardState> hardState = state.read();
+            if (hardState.isPresent() && hardState.get().observer()) {
+                // a crash interrupted the node while it became a member or ceased to be one
+                clear();
+                return new Stored(hardState.get(), Optional.empty(), List.of());
+            }
             Optional<Snapshot> snapshot = snapshots.load();
             List<Entry> entries = log.load(snapshot.map(Snapshot::index).orElse(0L));
             if (hardState.isEmpty() && (snapshot.isPresent() || !entries.isEmpty())) {
-                throw new StoreFault(disk.describe(STATE)
+                throw new StoreFault(disk.describe(StateFile.NAME)
                         + " is missing although there are a log or snapshots. Without it a vote could be given twice:"
                         + " restore the file from a backup.");
             }
@@ -67,17 +129,11 @@ public final class FileRaftStore implements RaftStore {
 
     @Override
     public void saveHardState(HardState hardState) {
-        attempt("write " + disk.describe(STATE), () -> {
-            ByteBuffer bytes = ByteBuffer.allocate(STATE_BYTES);
-            bytes.putInt(STATE_MAGIC).putShort(STATE_VERSION).putShort((short) 0);
-            bytes.putLong(hardState.term()).putInt(hardState.votedFor());
-            bytes.putInt(Frames.crc(bytes.array(), 0, bytes.position())).flip();
-            try (Disk.OutFile out = disk.create(STATE_TEMPORARY)) {
-                out.write(bytes);
-                out.force();
+        attempt("write " + disk.describe(StateFile.NAME), () -> {
+            state.write(hardState);
+            if (hardState.observer()) {
+                clear();
             }
-            disk.rename(STATE_TEMPORARY, STATE);
-            disk.forceDirectory();
             return null;
         });
     }
@@ -86,6 +142,27 @@ public final class FileRaftStore implements RaftStore {
     public void append(List<Entry> entries) {
         attempt("append to the metadata log", () -> {
             log.append(entries);
+            return null;
+        });
+    }
+
+    @Override
+    public void truncateFrom(long index) {
+        attempt("truncate the metadata log", () -> {
+            log.truncateFrom(index);
+            return null;
+        });
+    }
+
+    @Override
+    public void installSnapshot(Snapshot snapshot) {
+        attempt("install a snapshot", () -> {
+            // Entries from the snapshot's index on conflict with it and must not follow it after a crash.
+            // Earlier entries may have been acknowledged, so they stay until the snapshot is durable.
+            log.truncateFrom(snapshot.index());
+            snapshots.save(snapshot);
+            log.restartAfter(snapshot.index());
+            snapshots.keepNewest(1);
             return null;
         });
     }
@@ -109,23 +186,10 @@ public final class FileRaftStore implements RaftStore {
         }
     }
 
-    private Optional<HardState> readState() throws IOException {
-        if (!disk.list().contains(STATE)) {
-            return Optional.empty();
-        }
-        byte[] file = disk.read(STATE);
-        ByteBuffer in = ByteBuffer.wrap(file);
-        if (file.length != STATE_BYTES
-                || in.getInt(0) != STATE_MAGIC
-                || in.getInt(STATE_BYTES - 4) != Frames.crc(file, 0, STATE_BYTES - 4)) {
-            throw new StoreFault(disk.describe(STATE) + " is damaged (" + file.length + " bytes, " + STATE_BYTES
-                    + " expected, or a wrong checksum). Restore it from a backup.");
-        }
-        if (in.getShort(4) != STATE_VERSION) {
-            throw new StoreFault(disk.describe(STATE) + " has format version " + in.getShort(4)
-                    + ", this program reads " + STATE_VERSION + ". It was written by a newer program: start that one.");
-        }
-        return Optional.of(new HardState(in.getLong(8), in.getInt(16)));
+    private void clear() throws IOException {
+        log.clear();
+        snapshots.clear();
+        disk.forceDirectory();
     }
 
     private interface Work<T> {

@@ -1,7 +1,6 @@
 package io.kagami.raft;
 
 import io.kagami.raft.core.Entry;
-import io.kagami.raft.core.RaftConfig;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,8 +25,7 @@ final class Frames {
     private static final short VERSION = 1;
     private static final int FRAME_HEADER_BYTES = 12;
     private static final int ENTRY_HEADER_BYTES = 21;
-    /** A batch, one largest entry beyond it, and their headers. */
-    private static final int BODY_BYTES_MAX = 4 * RaftConfig.ENTRY_BYTES_LIMIT;
+    private static final int BODY_BYTES_MAX = 64 << 20;
 
     private Frames() {}
 

@@ -3,17 +3,19 @@ package io.kagami.raft;
 import io.kagami.raft.core.Entry;
 import io.kagami.raft.disk.Disk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The files {@code log-FIRSTINDEX.raft}: append-only, rolled by size and at every snapshot. Only the last one is written. */
+/** The files {@code log-FIRSTINDEX.raft}: rolled by size and at every snapshot. Only the last one is written. */
 final class LogFiles {
     private static final Logger LOG = LoggerFactory.getLogger(LogFiles.class);
     private static final String PREFIX = "log-";
     private static final String SUFFIX = ".raft";
+    private static final String TEMPORARY = "log.tmp";
 
     private final Disk disk;
     private final long fileBytesMax;
@@ -71,6 +73,72 @@ final class LogFiles {
         out.force();
         outBytes += bytes;
         lastIndex = entries.get(entries.size() - 1).index();
+    }
+
+    /** Removes the entries from the index on. Durable on return; a crash leaves a prefix of the log that includes all earlier entries. */
+    void truncateFrom(long index) throws IOException {
+        if (index > lastIndex || files.isEmpty()) {
+            return;
+        }
+        close();
+        while (!files.isEmpty() && files.lastKey() > index) {
+            disk.delete(files.pollLastEntry().getValue());
+            disk.forceDirectory();
+        }
+        if (!files.isEmpty()) {
+            rewriteLastFileBelow(index);
+        }
+        lastIndex = index - 1;
+    }
+
+    /** The index may lie inside a frame whose earlier entries were acknowledged, so the file is replaced atomically. */
+    private void rewriteLastFileBelow(long index) throws IOException {
+        String name = files.lastEntry().getValue();
+        byte[] bytes = disk.read(name);
+        int at = Frames.FILE_HEADER_BYTES;
+        List<Entry> kept = List.of();
+        while (at < bytes.length) {
+            Frames.Frame frame = Frames.read(bytes, at);
+            if (frame == null) {
+                throw new StoreFault(disk.describe(name) + " is damaged at position " + at
+                        + ", although it was intact when it was written or loaded. Check the disk.");
+            }
+            kept = frame.entries().stream().filter(e -> e.index() < index).toList();
+            if (kept.size() < frame.entries().size()) {
+                break;
+            }
+            kept = List.of();
+            at = frame.nextPosition();
+        }
+        ByteBuffer rest = kept.isEmpty() ? ByteBuffer.allocate(0) : Frames.frame(kept);
+        outBytes = (long) at + rest.remaining();
+        try (Disk.OutFile copy = disk.create(TEMPORARY)) {
+            copy.write(ByteBuffer.wrap(bytes, 0, at));
+            copy.write(rest);
+            copy.force();
+        }
+        disk.rename(TEMPORARY, name);
+        disk.forceDirectory();
+        out = disk.append(name, outBytes);
+    }
+
+    /** Continues the log after a durable snapshot that lies beyond its end, and deletes the earlier files. */
+    void restartAfter(long snapshotIndex) throws IOException {
+        lastIndex = snapshotIndex;
+        roll();
+        dropUpTo(snapshotIndex);
+    }
+
+    /** Deletes every file, readable or not. The caller flushes the directory. */
+    void clear() throws IOException {
+        close();
+        for (String name : disk.list()) {
+            if (name.startsWith(PREFIX) && name.endsWith(SUFFIX)) {
+                disk.delete(name);
+            }
+        }
+        files.clear();
+        lastIndex = 0;
     }
 
     /** The next append begins a new file, so that the old ones can be deleted as a whole. */

@@ -4,12 +4,14 @@ package io.kagami.raft;
 public class ProposalFailed extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** NOT_LEADER, OVERLOADED and TOO_LARGE did not happen; OUTCOME_UNKNOWN may have. */
+    /** A change that fails with OUTCOME_UNKNOWN may have happened; with any other reason it did not. */
     public enum Reason {
         NOT_LEADER,
         OVERLOADED,
         TOO_LARGE,
-        OUTCOME_UNKNOWN
+        OUTCOME_UNKNOWN,
+        /** A change of the voters is not possible; the message names the cause and the remedy. */
+        REFUSED
     }
 
     private final Reason reason;

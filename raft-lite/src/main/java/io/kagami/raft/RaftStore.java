@@ -2,6 +2,7 @@ package io.kagami.raft;
 
 import io.kagami.raft.core.Entry;
 import io.kagami.raft.core.HardState;
+import io.kagami.raft.core.Snapshot;
 import java.util.List;
 import java.util.Optional;
 
@@ -10,34 +11,25 @@ import java.util.Optional;
  * leaves the store unusable, because after a failed fsync nothing is known of what was written.
  */
 public interface RaftStore extends AutoCloseable {
-    /** A machine's whole state after the entry at {@code index}, which was written in {@code term}. */
-    record Snapshot(long index, long term, State state) {}
-
-    /** Bytes of a machine's state; not copied. */
-    final class State {
-        private final byte[] bytes;
-
-        public State(byte[] bytes) {
-            this.bytes = bytes;
-        }
-
-        public byte[] bytes() {
-            return bytes;
-        }
-    }
-
     /** @param entries above the snapshot, in order, without holes */
     record Stored(HardState hardState, Optional<Snapshot> snapshot, List<Entry> entries) {}
 
     /** Reads everything; once, before any write. */
     Stored load();
 
+    /** An observer keeps no log, so saving an observer's state also deletes the log and the snapshots. */
     void saveHardState(HardState hardState);
 
     /** Entries continue the log. All of them become durable with one fsync. */
     void append(List<Entry> entries);
 
-    /** Saves a snapshot and drops what only older snapshots needed. */
+    /** Removes the entries from this index on, which lies above the newest snapshot. */
+    void truncateFrom(long index);
+
+    /** Replaces the whole log by a snapshot whose last entry the log does not contain. */
+    void installSnapshot(Snapshot snapshot);
+
+    /** Saves a snapshot of a prefix of the log and drops what only older snapshots needed. */
     void saveSnapshot(Snapshot snapshot);
 
     @Override

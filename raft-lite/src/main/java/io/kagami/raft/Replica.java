@@ -1,149 +1,414 @@
 package io.kagami.raft;
 
 import io.kagami.raft.ProposalFailed.Reason;
-import io.kagami.raft.core.Entry;
-import io.kagami.raft.core.LogTail;
-import io.kagami.raft.core.RaftConfig;
-import io.kagami.raft.core.RaftCore;
-import io.kagami.raft.core.Ready;
-import java.util.ArrayDeque;
-import java.util.OptionalLong;
+import io.kagami.raft.consensus.Consensus;
+import io.kagami.raft.core.Decoder;
+import io.kagami.raft.core.HardState;
+import io.kagami.raft.core.Member;
+import io.kagami.raft.core.Membership;
+import io.kagami.raft.group.AppliedLog;
+import io.kagami.raft.group.Discovery;
+import io.kagami.raft.group.Feed;
+import io.kagami.raft.group.Founding;
+import io.kagami.raft.group.Handover;
+import io.kagami.raft.group.Links;
+import io.kagami.raft.group.Observer;
+import io.kagami.raft.group.Proposer;
+import io.kagami.raft.group.QuorumLog;
+import io.kagami.raft.group.Seating;
+import io.kagami.raft.group.Sequencer;
+import io.kagami.raft.group.VoterChanges;
+import io.kagami.raft.wire.Envelope;
+import io.kagami.raft.wire.EnvelopeCodec;
+import io.kagami.raft.wire.Message;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.LongSupplier;
 
 /**
- * One voter without its thread: carries out what the core wants, in the order that makes an acknowledgement true (persist, send, apply,
- * answer). Not thread-safe. Whatever it throws leaves it unusable.
+ * A whole node without a thread; its behaviour depends only on its inputs, its clock and its random numbers. A node is empty, an
+ * observer or a member, and this class routes the inputs accordingly. The methods correspond to those of {@link Raft}.
+ *
+ * <p>Call {@link #work} after any group of inputs and at {@link #nextDeadlineMs}. Only {@link #quorum}, {@link #term} and
+ * {@link #appliedIndex} are thread-safe. After an exception, only {@link #stop} may be called. The caller closes the store.
  */
-final class Replica {
-    private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
-
-    private record Waiting(long index, CompletableFuture<Long> outcome) {}
+public final class Replica {
+    /** Resolution of every timeout outside MicroRaft. */
+    private static final long TICK_MS = 100;
 
     private final RaftConfig config;
     private final RaftStore store;
-    private final Transport transport;
-    private final ReplicatedMachine machine;
-    /** By index. */
-    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+    private final LongSupplier clockMs;
+    private final Random random;
+    private final Links links;
+    private final Seating seating;
+    private final Proposer proposer;
+    private final AppliedLog applied;
+    private final Discovery discovery;
+    private final Founding founding;
+    private final Handover handover;
+    private final VoterChanges voterChanges;
+    private final QuorumLog log;
 
-    private RaftCore core;
-    private volatile long appliedIndex;
-    private volatile long term;
-    private int entriesSinceSnapshot;
-    private long bytesSinceSnapshot;
+    /** As of the last change of the seat; a member's term and vote are kept by its consensus. */
+    private HardState state = HardState.INITIAL;
+    /** Null unless the node is a member. */
+    private Consensus consensus;
+    /** Null unless the node is an observer. */
+    private Observer observer;
+    /** Null unless the node is the leader and has applied an entry of its term, like {@code feed}. */
+    private Sequencer sequencer;
 
-    Replica(RaftConfig config, RaftStore store, Transport transport, ReplicatedMachine machine) {
+    private Feed feed;
+    /** The applied membership at the end of the last {@link #work}. */
+    private Membership announced;
+
+    private long tickAtMs;
+    private volatile Quorum quorum =
+            new Quorum(-1, "", 0, false, false, 0, List.of(), List.of(), "The node has not started.");
+
+    /**
+     * Does no I/O.
+     *
+     * @param clockMs monotonic, with any origin
+     * @param random must not repeat the numbers of an earlier run of any node
+     */
+    public Replica(
+            RaftConfig config,
+            RaftStore store,
+            Transport transport,
+            ReplicatedMachine machine,
+            LongSupplier clockMs,
+            Random random) {
         this.config = config;
         this.store = store;
-        this.transport = transport;
-        this.machine = machine;
+        this.clockMs = clockMs;
+        this.random = random;
+        long session = random.nextLong();
+        links = new Links(config, transport, clockMs);
+        seating = new Seating(config.self(), store);
+        proposer = new Proposer(session, config.limits(), links, clockMs);
+        applied = new AppliedLog(machine, proposer, config.limits().chunkBytes());
+        discovery = new Discovery(config, session, links, clockMs);
+        founding = new Founding(config, session, clockMs);
+        handover = new Handover(links, clockMs);
+        voterChanges = new VoterChanges(config.self(), applied, handover, links, clockMs);
+        log = new QuorumLog(clockMs);
     }
 
-    /** Brings the machine to where it was and leads in a new term. */
-    void start() {
-        RaftStore.Stored stored = store.load();
-        long snapshotIndex = stored.snapshot().map(RaftStore.Snapshot::index).orElse(0L);
-        long snapshotTerm = stored.snapshot().map(RaftStore.Snapshot::term).orElse(0L);
-        stored.snapshot().ifPresent(s -> machine.restore(s.index(), s.state().bytes()));
-        appliedIndex = snapshotIndex;
-        core = new RaftCore(config, stored.hardState(), new LogTail(snapshotIndex, snapshotTerm, stored.entries()));
-        core.tick();
-        work();
-        if (core.role() != RaftCore.Role.LEADER) {
-            throw new IllegalStateException("a sole voter did not elect itself; it is " + core.role());
+    /** Loads the store. On return, a sole voter leads and has applied its whole log. */
+    public void start() {
+        RaftStore.Stored stored = seating.load();
+        if (stored.hardState().seat() != null) {
+            enter(stored);
         }
-        // a sole voter leads in one term until it ends
-        term = core.term();
-        LOG.atInfo()
-                .addKeyValue("term", term)
-                .addKeyValue("termBefore", stored.hardState().term())
-                .addKeyValue("snapshotIndex", snapshotIndex)
-                .addKeyValue("appliedIndex", appliedIndex)
-                .log("Replayed the metadata log");
-        snapshotIfDue();
-    }
-
-    void tick() {
-        core.tick();
         work();
     }
 
-    /** Takes an entry into the next group; {@link #work} makes it durable and answers. */
-    void propose(byte[] entry, CompletableFuture<Long> outcome) {
-        OptionalLong index = core.propose(entry);
-        if (index.isPresent()) {
-            waiting.add(new Waiting(index.getAsLong(), outcome));
-        } else {
-            outcome.completeExceptionally(new ProposalFailed(Reason.NOT_LEADER, "this voter does not lead"));
-        }
+    public CompletableFuture<Long> propose(byte[] entry) {
+        CompletableFuture<Long> outcome = new CompletableFuture<>();
+        propose(entry, outcome);
+        return outcome;
     }
 
-    /** Does everything that is due: one fsync for all entries proposed since the last call. */
-    void work() {
-        while (core.hasReady()) {
-            Ready ready = core.ready();
-            if (ready.hardState() != null) {
-                store.saveHardState(ready.hardState());
-            }
-            if (!ready.entries().isEmpty()) {
-                store.append(ready.entries());
-            }
-            ready.messages().forEach(transport::send);
-            core.persisted(ready);
-            ready.committed().forEach(this::apply);
-            machine.applied();
-            answer();
-        }
+    /** Takes an entry into the next group, which {@link #work} makes durable with one fsync. */
+    public void propose(byte[] entry, CompletableFuture<Long> outcome) {
+        proposer.propose(entry, outcome);
+        tickAtMs = clockMs.getAsLong();
     }
 
-    void snapshotIfDue() {
-        if (entriesSinceSnapshot < config.snapshotEntries() && bytesSinceSnapshot < config.snapshotBytes()) {
+    public CompletableFuture<Void> addVoter(int id, UUID directoryId) {
+        return leading() ? voterChanges.add(consensus, feed, id, directoryId) : notLeader();
+    }
+
+    public CompletableFuture<Void> removeVoter(int id, UUID directoryId) {
+        return leading() ? voterChanges.remove(consensus, id, directoryId) : notLeader();
+    }
+
+    public CompletableFuture<Void> resign() {
+        boolean needed =
+                consensus != null && consensus.isLeader() && !membership().isSoleVoter(config.self());
+        return needed ? handover.begin() : CompletableFuture.completedFuture(null);
+    }
+
+    /** Drops malformed bytes with a warning. */
+    public void receive(byte[] message) {
+        Envelope envelope;
+        try {
+            envelope = EnvelopeCodec.decode(message);
+        } catch (Decoder.Malformed e) {
+            log.dropped("The message is malformed: " + e.getMessage() + ".");
             return;
         }
-        long index = core.appliedIndex();
-        byte[] state = machine.snapshot();
-        store.saveSnapshot(new RaftStore.Snapshot(index, core.log().termOf(index), new RaftStore.State(state)));
-        core.compacted(index);
-        LOG.atInfo()
-                .addKeyValue("index", index)
-                .addKeyValue("entries", entriesSinceSnapshot)
-                .addKeyValue("bytes", state.length)
-                .log("took a snapshot of the metadata");
-        entriesSinceSnapshot = 0;
-        bytesSinceSnapshot = 0;
-    }
-
-    /** Any thread. */
-    long appliedIndex() {
-        return appliedIndex;
-    }
-
-    /** In which it leads; any thread. */
-    long term() {
-        return term;
-    }
-
-    void failWaiting(ProposalFailed reason) {
-        waiting.forEach(w -> w.outcome().completeExceptionally(reason));
-        waiting.clear();
-    }
-
-    private void apply(Entry entry) {
-        if (entry.kind() == Entry.Kind.COMMAND) {
-            machine.apply(entry.index(), entry.data());
+        Node sender = envelope.sender();
+        String conflict = links.conflict(envelope);
+        if (conflict.isEmpty()) {
+            links.heard(sender);
+        } else if (envelope.message() instanceof Message.Status) {
+            discovery.refused(conflict);
+        } else {
+            log.dropped(conflict);
         }
-        core.applied(entry.index());
-        appliedIndex = entry.index();
-        entriesSinceSnapshot++;
-        bytesSinceSnapshot += entry.sizeInBytes();
+        if (envelope.message() instanceof Message.Probe probe) {
+            // A refused node gets a response too, so that it can report the conflict.
+            links.send(sender.address(), status(probe));
+        } else if (conflict.isEmpty() && envelope.message() instanceof Message.Status status) {
+            onStatus(envelope, status);
+        } else if (conflict.isEmpty() && envelope.groupId() != null) {
+            dispatch(sender, envelope.message());
+        }
     }
 
-    private void answer() {
-        while (!waiting.isEmpty() && waiting.peek().index() <= appliedIndex) {
-            Waiting first = waiting.remove();
-            first.outcome().complete(first.index());
+    /** Does everything that is due: appends, flushes, sends, applies, and completes futures. */
+    public void work() {
+        tickAtMs = clockMs.getAsLong() + TICK_MS;
+        if (state.seat() == null) {
+            founding.founders().map(seating::enter).ifPresent(this::enter);
         }
+        if (observer != null) {
+            admitIfAdded();
+        }
+        if (consensus != null) {
+            workAsMember();
+        } else if (observer != null) {
+            observer.work();
+        }
+        handover.work(consensus);
+        if (consensus != null) {
+            replicate();
+        }
+        Node leader = leader();
+        if (leader == null) {
+            discovery.probeIfDue(membership());
+        } else if (!leader.sameAs(config.self()) && currentTerm() == applied.term()) {
+            proposer.forward(leader, applied.term());
+        }
+        applied.endBatch();
+        if (leading()) {
+            feed.work();
+            notifyRemoved();
+        }
+        announced = applied.membership();
+        quorum = view();
+        log.observe(quorum);
+        proposer.complete(quorum.problem());
+        voterChanges.complete(leading() ? consensus.term() : -1);
+    }
+
+    /** The time on the injected clock at which {@link #work} is due if no input arrives. */
+    public long nextDeadlineMs() {
+        return consensus == null ? tickAtMs : Math.min(tickAtMs, consensus.nextDeadlineMs());
+    }
+
+    /** As of the last {@link #work}. */
+    public Quorum quorum() {
+        return quorum;
+    }
+
+    public long term() {
+        return quorum.term();
+    }
+
+    public long appliedIndex() {
+        return applied.index();
+    }
+
+    /** Whether a proposal is waiting for its outcome. */
+    public boolean hasProposals() {
+        return proposer.waiting() > 0;
+    }
+
+    /** Fails every open future with a message that begins with the cause. */
+    public void stop(String cause) {
+        quorum = new Quorum(
+                -1, "", quorum.term(), false, quorum.voter(), quorum.commitIndex(), quorum.voters(), List.of(), cause);
+        proposer.stop(cause);
+        voterChanges.stop(cause);
+        handover.stop(cause);
+    }
+
+    private void enter(RaftStore.Stored stored) {
+        Membership founders = stored.hardState().seat().founders();
+        links.joined(founders.groupId());
+        applied.begin(founders);
+        stored.snapshot().ifPresent(applied::restore);
+        takeSeat(stored);
+    }
+
+    private void takeSeat(RaftStore.Stored stored) {
+        state = stored.hardState();
+        sequencer = null;
+        feed = null;
+        if (state.observer()) {
+            consensus = null;
+            observer = new Observer(config.voterRole(), applied, links, clockMs, random.nextLong());
+        } else {
+            observer = null;
+            consensus = new Consensus(config, store, stored, applied, clockMs, random);
+            consensus.start();
+        }
+    }
+
+    /** An observer replays the log after every restart, so it also applies memberships that it has left since. */
+    private void admitIfAdded() {
+        applied.membership()
+                .learner(config.self())
+                .filter(learner -> learner.generation() > state.seat().generation())
+                .ifPresent(learner -> takeSeat(seating.admit(state, learner, applied.snapshot())));
+    }
+
+    private void onStatus(Envelope envelope, Message.Status status) {
+        discovery.receive(status);
+        if (status.founders() == null) {
+            founding.receive(envelope, status);
+            return;
+        }
+        if (state.seat() == null) {
+            enter(seating.enter(status.founders()));
+        }
+        // The entry that added this member is committed, so a later committed membership without it is its removal.
+        if (consensus != null
+                && status.applied().index() > consensus.self().generation()
+                && !status.applied().contains(consensus.self())) {
+            takeSeat(seating.dismiss(consensus.hardState()));
+        }
+        if (observer != null) {
+            observer.receive(envelope.sender(), status);
+        }
+    }
+
+    private void dispatch(Node sender, Message message) {
+        if (message instanceof Message.Replication replication && consensus != null) {
+            consensus.receive(replication.message());
+            updateLeadership();
+        } else if (message instanceof Message.Entries entries && observer != null) {
+            observer.receive(sender, entries);
+        } else if (message instanceof Message.Chunk chunk && observer != null) {
+            observer.receive(sender, chunk);
+        } else if (message instanceof Message.Forward forward && leading()) {
+            sequencer.receive(forward);
+        } else if (message instanceof Message.Leave leave && leading()) {
+            voterChanges.receive(consensus, sender, leave);
+        } else if (message instanceof Message.Fetch fetch && leading()) {
+            feed.receive(sender, fetch);
+        } else if (message instanceof Message.Fetch) {
+            links.send(sender, status(null));
+        }
+    }
+
+    private void workAsMember() {
+        if (!leading()) {
+            replicate();
+        }
+        if (leading()) {
+            voterChanges.lead(consensus, feed);
+            // A sole voter commits at once, which makes room for further proposals.
+            while (leading() && proposer.submit(sequencer)) {
+                replicate();
+            }
+        } else if (!consensus.isLeader()) {
+            voterChanges.follow(consensus);
+        }
+    }
+
+    private void replicate() {
+        consensus.work().forEach(message -> links.send(message.target().node(), new Message.Replication(message)));
+        updateLeadership();
+    }
+
+    private void updateLeadership() {
+        if (sequencer != null && !leading()) {
+            Message.Status status = status(null);
+            feed.observers().forEach(peer -> links.send(peer.node(), status));
+            sequencer = null;
+            feed = null;
+        }
+        if (sequencer == null && consensus.isLeader() && consensus.term() == applied.term()) {
+            sequencer = new Sequencer(consensus, handover::active);
+            feed = new Feed(consensus.term(), applied, links, config.limits().chunkBytes(), clockMs);
+        }
+    }
+
+    /** MicroRaft stops sending to a removed member, which would otherwise find out only after its heartbeat timeout. */
+    private void notifyRemoved() {
+        Membership current = applied.membership();
+        if (announced != null && announced.index() != current.index()) {
+            announced
+                    .members()
+                    .filter(member -> !current.contains(member))
+                    .forEach(member -> links.send(member.node(), status(null)));
+        }
+    }
+
+    private boolean leading() {
+        return sequencer != null && consensus.isLeader() && consensus.term() == sequencer.term();
+    }
+
+    private Node leader() {
+        if (consensus != null) {
+            return consensus.leader() == null
+                    ? null
+                    : links.current(consensus.leader().node());
+        }
+        return observer == null || observer.leader() == null ? null : links.current(observer.leader());
+    }
+
+    private long currentTerm() {
+        if (consensus != null) {
+            return consensus.term();
+        }
+        return observer == null ? 0 : observer.term();
+    }
+
+    /** Null while the node belongs to no group. */
+    private Membership membership() {
+        return consensus != null ? consensus.membership() : applied.membership();
+    }
+
+    private Message.Status status(Message.Probe probe) {
+        Membership founders = state.seat() == null ? null : state.seat().founders();
+        // A new leader is announced once it can serve observers.
+        Node leader = consensus != null && consensus.isLeader() && !leading() ? null : leader();
+        return new Message.Status(probe, currentTerm(), leader, founders, applied.membership(), founding.list());
+    }
+
+    private CompletableFuture<Void> notLeader() {
+        return CompletableFuture.failedFuture(new ProposalFailed(
+                Reason.NOT_LEADER, "Node " + config.self().id() + " is not the leader of the metadata quorum."));
+    }
+
+    private Quorum view() {
+        Membership membership = membership();
+        List<Quorum.Peer> voters = new ArrayList<>();
+        for (Member voter : membership == null ? List.<Member>of() : membership.voters()) {
+            long matchIndex = consensus == null ? -1 : consensus.matchIndex(voter);
+            voters.add(new Quorum.Peer(links.current(voter.node()), matchIndex, links.silentMs(voter.node())));
+        }
+        List<Quorum.Peer> observers = !leading()
+                ? List.of()
+                : feed.observers().stream()
+                        .filter(peer -> membership.voter(peer.node()).isEmpty())
+                        .toList();
+        Node leader = leader();
+        return new Quorum(
+                leader == null ? -1 : leader.id(),
+                leader == null ? "" : leader.address(),
+                currentTerm(),
+                leading(),
+                consensus != null && membership.voter(config.self()).isPresent(),
+                observer != null ? observer.commitIndex() : applied.index(),
+                voters,
+                observers,
+                leader == null ? problem(membership) : "");
+    }
+
+    private String problem(Membership membership) {
+        if (!discovery.conflict().isEmpty()) {
+            return discovery.conflict();
+        }
+        return membership == null && !founding.list().isEmpty() ? founding.problem() : discovery.problem(membership);
     }
 }

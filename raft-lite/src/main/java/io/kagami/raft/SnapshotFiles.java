@@ -1,5 +1,9 @@
 package io.kagami.raft;
 
+import io.kagami.raft.core.Decoder;
+import io.kagami.raft.core.Encoder;
+import io.kagami.raft.core.Membership;
+import io.kagami.raft.core.Snapshot;
 import io.kagami.raft.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,8 +17,10 @@ import org.slf4j.LoggerFactory;
  * one is no loss: the log above the older one is kept too.
  *
  * <pre>
- * magic "KRSN" | int16 version 1 | int16 0 | int64 index | int64 term | int32 length | bytes | int32 CRC-32C of all before
+ * magic "KRSN" | int16 version 2 | int16 0 | int64 index | int64 term | membership | int32 length | bytes | int32 CRC-32C of all before
  * </pre>
+ *
+ * Version 1 has no membership.
  */
 final class SnapshotFiles {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);
@@ -22,7 +28,7 @@ final class SnapshotFiles {
     private static final String SUFFIX = ".raft";
     private static final String TEMPORARY = "snapshot.tmp";
     private static final int MAGIC = 0x4B52534E;
-    private static final short VERSION = 1;
+    private static final short VERSION = 2;
     private static final int HEADER_BYTES = 28;
     private static final int KEPT = 2;
 
@@ -35,13 +41,13 @@ final class SnapshotFiles {
     }
 
     /** The newest readable snapshot. */
-    Optional<RaftStore.Snapshot> load() throws IOException {
-        RaftStore.Snapshot newest = null;
+    Optional<Snapshot> load() throws IOException {
+        Snapshot newest = null;
         for (String name : disk.list()) {
             if (!name.startsWith(PREFIX) || !name.endsWith(SUFFIX)) {
                 continue;
             }
-            RaftStore.Snapshot snapshot = parse(disk.read(name), disk.describe(name));
+            Snapshot snapshot = parse(disk.read(name), disk.describe(name));
             if (snapshot == null) {
                 LOG.atWarn()
                         .addKeyValue("file", disk.describe(name))
@@ -57,24 +63,36 @@ final class SnapshotFiles {
     }
 
     /** Durable on return. */
-    void save(RaftStore.Snapshot snapshot) throws IOException {
-        byte[] state = snapshot.state().bytes();
-        ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + state.length + 4);
-        bytes.putInt(MAGIC).putShort(VERSION).putShort((short) 0);
-        bytes.putLong(snapshot.index()).putLong(snapshot.term());
-        bytes.putInt(state.length).put(state);
-        bytes.putInt(Frames.crc(bytes.array(), 0, bytes.position())).flip();
+    void save(Snapshot snapshot) throws IOException {
+        Encoder bytes = new Encoder().int32(MAGIC).int16(VERSION).int16(0);
+        bytes.int64(snapshot.index()).int64(snapshot.term());
+        snapshot.membership().write(bytes);
+        bytes.bytes(snapshot.state());
         String name = String.format("%s%020d%s", PREFIX, snapshot.index(), SUFFIX);
         try (Disk.OutFile out = disk.create(TEMPORARY)) {
-            out.write(bytes);
+            out.write(ByteBuffer.wrap(bytes.toArrayWithChecksum()));
             out.force();
         }
         disk.rename(TEMPORARY, name);
         disk.forceDirectory();
         files.put(snapshot.index(), name);
-        while (files.size() > KEPT) {
+        keepNewest(KEPT);
+    }
+
+    void keepNewest(int count) throws IOException {
+        while (files.size() > count) {
             disk.delete(files.pollFirstEntry().getValue());
         }
+    }
+
+    /** Deletes every file, readable or not. The caller flushes the directory. */
+    void clear() throws IOException {
+        for (String name : disk.list()) {
+            if (name.startsWith(PREFIX) && name.endsWith(SUFFIX)) {
+                disk.delete(name);
+            }
+        }
+        files.clear();
     }
 
     /** Entries at and below this index are not needed even if the newest snapshot is lost; 0 while there is only one. */
@@ -82,7 +100,7 @@ final class SnapshotFiles {
         return files.size() < KEPT ? 0 : files.firstKey();
     }
 
-    private static RaftStore.Snapshot parse(byte[] file, String where) {
+    private static Snapshot parse(byte[] file, String where) {
         if (file.length < HEADER_BYTES + 4) {
             return null;
         }
@@ -90,16 +108,19 @@ final class SnapshotFiles {
         if (in.getInt(0) != MAGIC || in.getInt(file.length - 4) != Frames.crc(file, 0, file.length - 4)) {
             return null;
         }
-        if (in.getShort(4) != VERSION) {
-            throw new StoreFault(where + " has format version " + in.getShort(4) + ", this program reads " + VERSION
+        short version = in.getShort(4);
+        if (version != 1 && version != VERSION) {
+            throw new StoreFault(where + " has format version " + version + ", this program reads " + VERSION
                     + ". It was written by a newer program: start that one.");
         }
-        int length = in.getInt(24);
-        if (length != file.length - HEADER_BYTES - 4) {
-            return null;
+        try {
+            Decoder body = new Decoder(file, 8, file.length - 4);
+            Snapshot snapshot = new Snapshot(
+                    body.natural(), body.natural(), version == 1 ? null : Membership.read(body), body.bytes());
+            body.end();
+            return snapshot;
+        } catch (Decoder.Malformed e) {
+            throw new StoreFault(where + " has a valid checksum but cannot be read: " + e.getMessage(), e);
         }
-        byte[] state = new byte[length];
-        in.position(HEADER_BYTES).get(state);
-        return new RaftStore.Snapshot(in.getLong(8), in.getLong(16), new RaftStore.State(state));
     }
 }

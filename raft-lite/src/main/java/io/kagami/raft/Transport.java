@@ -1,15 +1,12 @@
 package io.kagami.raft;
 
-import io.kagami.raft.core.Message;
-
-/** Port: carries messages to other voters. Never blocks, never throws; may lose, delay and reorder. Called on the raft loop. */
+/** Port: carries messages to {@link Raft#receive} of other nodes. Called on the raft loop. */
 public interface Transport {
-    void send(Message message);
+    /** Never blocks and never throws; may lose, delay, repeat and reorder. A message is smaller than 6 MiB and must not be modified. */
+    void send(String address, byte[] message);
 
-    /** For a group of one, which has nobody to talk to. */
+    /** For a node without a controller listener: every message is lost. */
     static Transport none() {
-        return message -> {
-            throw new IllegalStateException("a sole voter has nobody to send " + message + " to");
-        };
+        return (address, message) -> {};
     }
 }

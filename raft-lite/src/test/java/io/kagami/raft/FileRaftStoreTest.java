@@ -5,17 +5,28 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.raft.core.Entry;
 import io.kagami.raft.core.HardState;
+import io.kagami.raft.core.Member;
+import io.kagami.raft.core.Membership;
+import io.kagami.raft.core.Snapshot;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class FileRaftStoreTest {
+    private static final Node SELF = new Node(1, new UUID(1, 1), "");
+    private static final Membership FOUNDERS = Membership.founders(List.of(SELF));
+
     private final CrashDisk disk = new CrashDisk(new Random(1), false);
+
+    private static HardState member(long term) {
+        return new HardState(term, new Member(SELF, 0), new HardState.Seat(SELF, FOUNDERS, 0, true));
+    }
 
     private static Entry command(long index) {
         return new Entry(index, 1, Entry.Kind.COMMAND, Numbers.entry(index, 20));
@@ -32,7 +43,7 @@ class FileRaftStoreTest {
     private FileRaftStore written(int groups) {
         FileRaftStore store = store();
         store.load();
-        store.saveHardState(new HardState(1, 1));
+        store.saveHardState(member(1));
         for (int g = 0; g < groups; g++) {
             store.append(List.of(command(2 * g + 1), command(2 * g + 2)));
         }
@@ -93,9 +104,9 @@ class FileRaftStoreTest {
     @Test
     void aDamagedNewestSnapshotIsReplacedByTheOlderOneAndTheLog() {
         FileRaftStore store = written(3);
-        store.saveSnapshot(new RaftStore.Snapshot(4, 1, new RaftStore.State(new byte[] {4})));
+        store.saveSnapshot(new Snapshot(4, 1, FOUNDERS, new byte[] {4}));
         store.append(List.of(command(7), command(8)));
-        store.saveSnapshot(new RaftStore.Snapshot(7, 1, new RaftStore.State(new byte[] {7})));
+        store.saveSnapshot(new Snapshot(7, 1, FOUNDERS, new byte[] {7}));
         store.append(List.of(command(9)));
         store.close();
         RaftStore.Stored good = store().load();
@@ -122,7 +133,7 @@ class FileRaftStoreTest {
         for (long i = 1; i <= 60; i++) {
             store.append(List.of(command(i)));
             if (i % 10 == 0) {
-                store.saveSnapshot(new RaftStore.Snapshot(i, 1, new RaftStore.State(new byte[100])));
+                store.saveSnapshot(new Snapshot(i, 1, FOUNDERS, new byte[100]));
                 files.add(disk.list().size());
             }
         }
@@ -134,22 +145,27 @@ class FileRaftStoreTest {
     @Test
     void aDamagedOrMissingTermAndVoteStopTheStart() {
         written(1).close();
-        for (int at = 0; at < disk.size("state.raft"); at++) {
-            disk.flip("state.raft", at);
+        for (String file : List.of("group.raft", "state.raft")) {
+            for (int at = 0; at < disk.size(file); at++) {
+                disk.flip(file, at);
+                assertThatThrownBy(() -> store().load())
+                        .isInstanceOf(StoreFault.class)
+                        .hasMessageContaining(file);
+                disk.flip(file, at);
+            }
+            disk.rename(file, "aside");
             assertThatThrownBy(() -> store().load())
                     .isInstanceOf(StoreFault.class)
-                    .hasMessageContaining("state.raft");
-            disk.flip("state.raft", at);
+                    .hasMessageContaining(file);
+            disk.rename("aside", file);
         }
-        disk.delete("state.raft");
-        assertThatThrownBy(() -> store().load()).isInstanceOf(StoreFault.class).hasMessageContaining("state.raft");
     }
 
     @Test
     void aMissingLogFileStopsTheStart() {
         FileRaftStore store = new FileRaftStore(disk, 100);
         store.load();
-        store.saveHardState(new HardState(1, 1));
+        store.saveHardState(member(1));
         for (long i = 1; i <= 9; i++) {
             store.append(List.of(command(i)));
         }
@@ -167,7 +183,7 @@ class FileRaftStoreTest {
     void theRealDiskKeepsEverythingAndLocksItsDirectory(@TempDir Path directory) throws Exception {
         try (FileRaftStore store = FileRaftStore.open(directory)) {
             store.load();
-            store.saveHardState(new HardState(3, 7));
+            store.saveHardState(member(3));
             store.append(List.of(command(1), command(2)));
             assertThatThrownBy(() -> FileRaftStore.open(directory))
                     .isInstanceOf(StoreFault.class)
@@ -182,7 +198,7 @@ class FileRaftStoreTest {
         Files.write(log, new byte[] {1, 2, 3}, StandardOpenOption.APPEND);
         try (FileRaftStore store = FileRaftStore.open(directory)) {
             RaftStore.Stored stored = store.load();
-            assertThat(stored.hardState()).isEqualTo(new HardState(3, 7));
+            assertThat(stored.hardState()).isEqualTo(member(3));
             assertThat(indexes(stored.entries())).containsExactly(1L, 2L);
             store.append(List.of(command(3)));
         }

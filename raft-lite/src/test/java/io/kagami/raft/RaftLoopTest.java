@@ -4,12 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.raft.ProposalFailed.Reason;
-import io.kagami.raft.core.RaftConfig;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
@@ -22,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 class RaftLoopTest {
-    private static final RaftConfig CONFIG = new RaftConfig(1, Set.of(1), 5, 2, 1000, 20, 2000, 50, 100_000);
+    private static final RaftConfig CONFIG = RaftConfig.single(new Node(1, new UUID(1, 1), ""))
+            .withLimits(new RaftConfig.Limits(1000, 20, 2000, 50, 100_000, 1000));
 
     private static void never(Throwable failure) {
         throw new AssertionError(failure);
@@ -159,14 +159,6 @@ class RaftLoopTest {
         assertThatThrownBy(() -> start(RaftLoopTest::never))
                 .isInstanceOf(StoreFault.class)
                 .hasMessageContaining("state.raft");
-    }
-
-    @Test
-    void moreThanOneVoterIsRefused() {
-        RaftConfig three = new RaftConfig(1, Set.of(1, 2, 3), 5, 2, 1000, 20, 2000, 50, 100_000);
-        assertThatThrownBy(() ->
-                        RaftLoop.start(three, new FileRaftStore(disk), Transport.none(), machine, RaftLoopTest::never))
-                .hasMessageContaining("one voter");
     }
 
     @Test

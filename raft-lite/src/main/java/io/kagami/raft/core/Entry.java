@@ -1,13 +1,19 @@
 package io.kagami.raft.core;
 
+import java.util.List;
+
 /** One entry of the log; (index, term) names it for ever. The bytes are shared, never changed. */
 public final class Entry {
     /** Who an entry is for. */
     public enum Kind {
         /** First entry of a leader's term; the machine never sees it. */
         NO_OP(0),
-        /** For the replicated machine. */
-        COMMAND(1);
+        /** Bytes for the replicated machine, as stores of version 1 hold them. */
+        COMMAND(1),
+        /** A {@link Proposal}. */
+        PROPOSAL(2),
+        /** A {@link MembershipChange}. */
+        MEMBERSHIP(3);
 
         private final byte value;
 
@@ -30,7 +36,8 @@ public final class Entry {
         }
     }
 
-    private static final byte[] NOTHING = new byte[0];
+    /** Encoded size of an entry without its data. */
+    public static final int HEADER_BYTES = 21;
 
     private final long index;
     private final long term;
@@ -45,8 +52,29 @@ public final class Entry {
         this.data = data;
     }
 
-    static Entry noOp(long index, long term) {
-        return new Entry(index, term, Kind.NO_OP, NOTHING);
+    /** Reads consecutive entries and checks that each can be applied. */
+    public static List<Entry> readAll(Decoder in) {
+        List<Entry> entries = in.list(Entry::read);
+        for (int i = 1; i < entries.size(); i++) {
+            Entry before = entries.get(i - 1);
+            Entry entry = entries.get(i);
+            Decoder.require(entry.index == before.index + 1 && entry.term >= before.term, "entries are out of order");
+        }
+        return entries;
+    }
+
+    private static Entry read(Decoder in) {
+        Entry entry = new Entry(in.natural(), in.term(), in.oneOf(Kind.values()), in.bytes());
+        if (entry.kind == Kind.PROPOSAL) {
+            Decoder.require(entry.data.length >= Proposal.HEADER_BYTES, "a proposal is too short");
+        } else if (entry.kind == Kind.MEMBERSHIP) {
+            MembershipChange.of(entry);
+        }
+        return entry;
+    }
+
+    public void write(Encoder out) {
+        out.int64(index).int64(term).int8(kind.value).bytes(data);
     }
 
     /** From 1 on. */

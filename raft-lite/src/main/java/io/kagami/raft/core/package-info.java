@@ -1,2 +1,2 @@
-/** Decisions of consensus: terms, votes, what is durable, what is committed. No clock, no I/O, no threads. */
+/** The values that are stored and sent, and their binary encoding. */
 package io.kagami.raft.core;

@@ -3,11 +3,10 @@ package io.kagami.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.raft.core.RaftConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -15,8 +14,9 @@ import org.junit.jupiter.api.Test;
  * Loses power at every operation of a disk, also while recovering, and checks after each start: every acknowledged entry is there at its
  * index, nothing is there that was not proposed, in the order of the proposals, terms only grow. Replay one run with {@code -Dseed=}.
  */
-class RaftSimulationTest {
-    private static final RaftConfig CONFIG = new RaftConfig(1, Set.of(1), 1, 2, 4096, 64, 8192, 9, 100_000);
+class PowerLossTest {
+    private static final RaftConfig CONFIG = RaftConfig.single(new Node(1, new UUID(1, 1), ""))
+            .withLimits(new RaftConfig.Limits(4096, 64, 8192, 9, 100_000, 64));
     private static final long LOG_FILE_BYTES = 400;
 
     /** One run: its disk, what was proposed since the last start, and what must hold. */
@@ -38,7 +38,13 @@ class RaftSimulationTest {
 
         void start() {
             machine = new Numbers();
-            replica = new Replica(CONFIG, new FileRaftStore(disk, LOG_FILE_BYTES), Transport.none(), machine);
+            replica = new Replica(
+                    CONFIG,
+                    new FileRaftStore(disk, LOG_FILE_BYTES),
+                    Transport.none(),
+                    machine,
+                    () -> 0,
+                    new Random(random.nextLong()));
             replica.start();
             check();
         }
@@ -75,7 +81,6 @@ class RaftSimulationTest {
                 replica.work();
                 assertThat(outcomes).allMatch(CompletableFuture::isDone);
                 assertThat(ackedIndexes).isSorted().doesNotHaveDuplicates();
-                replica.snapshotIfDue();
             }
         }
     }

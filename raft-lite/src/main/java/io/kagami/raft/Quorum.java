@@ -1,0 +1,37 @@
+package io.kagami.raft;
+
+import java.util.List;
+
+/**
+ * One node's view of the group. Only the leader knows the observers and the progress of other nodes.
+ *
+ * @param leaderId -1 if unknown
+ * @param leaderAddress empty if unknown
+ * @param leading whether this node is the leader and has applied the first entry of its term
+ * @param voter whether this node is a voter
+ * @param problem empty if a leader is known; otherwise why there is no quorum or founding is refused, with the remedy
+ */
+public record Quorum(
+        int leaderId,
+        String leaderAddress,
+        long term,
+        boolean leading,
+        boolean voter,
+        long commitIndex,
+        List<Peer> voters,
+        List<Peer> observers,
+        String problem) {
+
+    /**
+     * A node and its progress.
+     *
+     * @param matchIndex the last index that the node is known to have; -1 if unknown
+     * @param silentMs time since its last message; -1 if unknown
+     */
+    public record Peer(Node node, long matchIndex, long silentMs) {}
+
+    public Quorum {
+        voters = List.copyOf(voters);
+        observers = List.copyOf(observers);
+    }
+}

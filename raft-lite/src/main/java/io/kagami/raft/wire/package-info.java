@@ -1,0 +1,2 @@
+/** The messages between nodes and their encoding. */
+package io.kagami.raft.wire;
