@@ -10,6 +10,7 @@ import io.kagami.raft.core.MembershipChange;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;
+import io.microraft.RaftRole;
 import io.microraft.impl.RaftNodeImpl;
 import io.microraft.impl.state.FollowerState;
 import io.microraft.impl.state.RaftGroupMembersState;
@@ -224,7 +225,8 @@ public final class Consensus {
     }
 
     private boolean snapshotIfDue() {
-        if (!machine.snapshotDue()) {
+        // MicroRaft asserts that a candidate takes no snapshot.
+        if (!machine.snapshotDue() || state.role() == RaftRole.CANDIDATE) {
             return false;
         }
         CompletableFuture<?> taken = node.takeSnapshot();
