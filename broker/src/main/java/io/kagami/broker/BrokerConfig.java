@@ -2,6 +2,7 @@ package io.kagami.broker;
 
 import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.config.BrokerConfigReader;
+import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.config.MirrorSecurityConfig;
 import io.kagami.broker.config.SecurityConfig;
 import io.kagami.broker.core.group.ConsumerLimits;
@@ -14,6 +15,7 @@ import java.util.Set;
  * The validated broker configuration. Loading throws a {@link ConfigFault} with key and line for an unknown key, an invalid value or a conflict.
  *
  * @param clusterId null to generate one at the first start
+ * @param listeners those that serve clients; the controller listener is in {@code cluster}
  * @param logDirs at least one
  * @param advertised by listener name; a listener without an entry advertises its own address
  * @param topicDefaults the topic config defaults that this configuration sets, by topic key
@@ -53,7 +55,74 @@ public record BrokerConfig(
         Cleaning cleaning,
         Set<String> ignoredChanges,
         Map<String, BrokerSetting> shown,
+        ClusterConfig cluster,
         List<String> warnings) {
+    /** The configuration of a single node with the default cluster settings. */
+    public BrokerConfig(
+            int nodeId,
+            String clusterId,
+            List<Listener> listeners,
+            Map<String, HostPort> advertised,
+            List<Path> logDirs,
+            int recoveryThreads,
+            Path metadataDir,
+            int numPartitions,
+            short replicationFactor,
+            boolean autoCreateTopics,
+            boolean deleteTopics,
+            int requestBytesMax,
+            int sendBufferBytes,
+            int receiveBufferBytes,
+            int fetchBytesMax,
+            Map<String, String> topicDefaults,
+            long producerExpiryMs,
+            Groups groups,
+            Transactions transactions,
+            int fetchSessions,
+            HostPort metricsListener,
+            int networkThreads,
+            int partitionLoops,
+            Connections connections,
+            long idleMs,
+            Mirroring mirroring,
+            Cleaning cleaning,
+            Set<String> ignoredChanges,
+            Map<String, BrokerSetting> shown,
+            List<String> warnings) {
+        this(
+                nodeId,
+                clusterId,
+                listeners,
+                advertised,
+                logDirs,
+                recoveryThreads,
+                metadataDir,
+                numPartitions,
+                replicationFactor,
+                autoCreateTopics,
+                deleteTopics,
+                requestBytesMax,
+                sendBufferBytes,
+                receiveBufferBytes,
+                fetchBytesMax,
+                topicDefaults,
+                producerExpiryMs,
+                groups,
+                transactions,
+                fetchSessions,
+                metricsListener,
+                networkThreads,
+                partitionLoops,
+                connections,
+                idleMs,
+                mirroring,
+                cleaning,
+                ignoredChanges,
+                shown,
+                ClusterConfig.singleNode(listeners),
+                warnings);
+    }
+
     /** A host and a port. */
     public record HostPort(String host, int port) {
         @Override

@@ -107,6 +107,7 @@ public final class BrokerConfigReader {
                 this::fault,
                 warnings::add);
         List<Listener> listeners = running == null ? addresses.listeners() : running.listeners();
+        ClusterConfigReader cluster = new ClusterConfigReader(this::text, this::fault, warnings::add);
         Map<String, String> topicDefaults = new HashMap<>();
         for (TopicKey key : TopicKey.values()) {
             ServerFile.Entry entry = entries.get(key.brokerKey());
@@ -150,6 +151,7 @@ public final class BrokerConfigReader {
                 cleaning(),
                 Set.copyOf(ValueRule.split(text(BrokerKey.IGNORED_CHANGES))),
                 running == null ? shown() : running.shown(),
+                running == null ? cluster.read(addresses, listeners) : cluster.update(running.cluster()),
                 List.copyOf(warnings));
     }
 

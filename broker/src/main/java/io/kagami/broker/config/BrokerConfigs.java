@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
@@ -90,11 +91,8 @@ public final class BrokerConfigs {
             String id = Integer.toString(cluster.nodeId());
             fact(all, "node.id", ConfigType.INT, id, "ID of this broker.");
             fact(all, "broker.id", ConfigType.INT, id, "ID of this broker.");
-            fact(all, "process.roles", ConfigType.LIST, "broker,controller", "KRaft roles of this node.");
-            String copies = "Always 1: internal topics have one replica.";
-            fact(all, "offsets.topic.replication.factor", ConfigType.SHORT, "1", copies);
-            fact(all, "transaction.state.log.replication.factor", ConfigType.SHORT, "1", copies);
-            fact(all, "transaction.state.log.min.isr", ConfigType.INT, "1", copies);
+            String minIsr = cluster.image().brokers().nodes().size() > 1 ? "2" : "1";
+            fact(all, "transaction.state.log.min.isr", ConfigType.INT, minIsr, "2, capped at the number of replicas.");
         }
         DescribeConfigsResult result = new DescribeConfigsResult();
         all.forEach((key, config) -> {
@@ -183,6 +181,7 @@ public final class BrokerConfigs {
         if (refusal == null) {
             Map<String, String> now = cluster.image().brokerConfigs().getOrDefault(name, Map.of());
             refusal = wanted.collect(new BrokerKeys(settings, now), now, changes)
+                    .or(() -> clusterWideOnly(name, changes))
                     .or(() -> problem(name, ConfigEdits.after(now, changes)))
                     .orElse(null);
         }
@@ -192,6 +191,21 @@ public final class BrokerConfigs {
         return cluster.alterBrokerConfigs(name, changes)
                 .handle((image, failure) -> failure == null ? null : MetadataErrors.refusalIn(failure))
                 .toCompletableFuture();
+    }
+
+    /** Every node computes elections from the same metadata, so their settings cannot differ between brokers. */
+    private Optional<Refusal> clusterWideOnly(String name, Map<String, String> changes) {
+        if (name.isEmpty() || cluster.image().brokers().nodes().size() <= 1) {
+            return Optional.empty();
+        }
+        return Stream.of(BrokerKey.MIN_IN_SYNC.key(), BrokerKey.UNCLEAN_ELECTION.key())
+                .filter(key -> changes.get(key) != null)
+                .findFirst()
+                .map(
+                        key -> new Refusal(
+                                Errors.INVALID_CONFIG.code(),
+                                key
+                                        + " cannot be set for one broker of a cluster. Set it for all brokers with --entity-default, or for a topic."));
     }
 
     private boolean canChange(String key) {

@@ -14,13 +14,120 @@ import org.apache.kafka.common.config.ConfigException;
 /** The definition of each broker config. Validation, DescribeConfigs and docs/configuration.md derive from it. */
 @SuppressWarnings("ImmutableEnumChecker") // ValueRule is deeply immutable
 enum BrokerKey {
-    NODE_ID("node.id", "1", ints(0), Update.READ_ONLY, "ID of this broker. broker.id is a synonym."),
+    NODE_ID(
+            "node.id",
+            "1",
+            ints(0),
+            Update.READ_ONLY,
+            "ID of this node, unique in the cluster. broker.id is a synonym."),
     CLUSTER_ID(
             "cluster.id",
             "",
             any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
-            "Cluster ID. If unset, one is generated at the first start."),
+            "Cluster ID. If unset, a new cluster generates one and a joining node adopts it."),
+    PROCESS_ROLES(
+            "process.roles",
+            "broker,controller",
+            ValueRule.roles(),
+            Update.READ_ONLY,
+            "A broker hosts partitions and serves clients. A controller can be a voter of the metadata quorum."),
+    QUORUM_VOTERS(
+            "controller.quorum.voters",
+            "",
+            any(ConfigDef.Type.LIST),
+            Update.READ_ONLY,
+            "The founding voters of a new cluster, as comma-separated id@host:port. A node that is not listed joins through them."),
+    QUORUM_BOOTSTRAP(
+            "controller.quorum.bootstrap.servers",
+            "",
+            any(ConfigDef.Type.LIST),
+            Update.READ_ONLY,
+            "Controller listeners of an existing cluster that this node joins, as comma-separated host:port. The node's own address is skipped."),
+    CONTROLLER_LISTENERS(
+            "controller.listener.names",
+            "",
+            any(ConfigDef.Type.LIST),
+            Update.READ_ONLY,
+            "Name of the listener for metadata traffic between nodes. Every node of a multi-node cluster needs one. Of several names, only the first is opened."),
+    INTER_BROKER_LISTENER(
+            "inter.broker.listener.name",
+            "",
+            any(ConfigDef.Type.STRING),
+            Update.READ_ONLY,
+            "Listener for replication and other requests between brokers. Defaults to the listener named PLAINTEXT, or else the first."),
+    INTER_BROKER_PROTOCOL(
+            "security.inter.broker.protocol",
+            "",
+            any(ConfigDef.Type.STRING),
+            Update.READ_ONLY,
+            "Selects the listener that is named after this security protocol, instead of inter.broker.listener.name."),
+    RACK(
+            "broker.rack",
+            "",
+            any(ConfigDef.Type.STRING),
+            Update.READ_ONLY,
+            "Rack of this broker. The replicas of a partition are spread over racks."),
+    HEARTBEAT_INTERVAL(
+            "broker.heartbeat.interval.ms",
+            "1000",
+            ints(1),
+            Update.READ_ONLY,
+            "Interval between a broker's heartbeats to the controller."),
+    SESSION_TIMEOUT(
+            "broker.session.timeout.ms",
+            "6000",
+            ints(1),
+            Update.READ_ONLY,
+            "Time without a heartbeat after which the controller fences a broker and moves its leaderships."),
+    CONTROLLED_SHUTDOWN(
+            "controlled.shutdown.enable",
+            "true",
+            bool(),
+            Update.READ_ONLY,
+            "Moves leaderships to other brokers before this broker stops."),
+    AUTO_REBALANCE(
+            "auto.leader.rebalance.enable",
+            "true",
+            bool(),
+            Update.READ_ONLY,
+            "Periodically returns leadership to the preferred replica of each partition."),
+    REBALANCE_INTERVAL(
+            "leader.imbalance.check.interval.seconds",
+            "300",
+            longs(1),
+            Update.READ_ONLY,
+            "Interval between automatic preferred leader elections."),
+    REPLICA_LAG(
+            "replica.lag.time.max.ms",
+            "30000",
+            longs(1, Long.MAX_VALUE / 2),
+            Update.READ_ONLY,
+            "Time after which a follower that has not caught up leaves the ISR."),
+    REPLICA_FETCH_WAIT(
+            "replica.fetch.wait.max.ms",
+            "500",
+            ints(0),
+            Update.READ_ONLY,
+            "Maximum time that a follower's fetch waits for new records."),
+    REPLICA_FETCH_BYTES(
+            "replica.fetch.max.bytes",
+            "1048576",
+            ints(0),
+            Update.READ_ONLY,
+            "Bytes per partition in a follower's fetch. A larger first batch is still returned."),
+    REPLICA_RESPONSE_BYTES(
+            "replica.fetch.response.max.bytes",
+            "10485760",
+            ints(0),
+            Update.READ_ONLY,
+            "Bytes in the whole response to a follower's fetch. A larger first batch is still returned."),
+    REPLICA_FETCHERS(
+            "num.replica.fetchers",
+            "1",
+            ints(1),
+            Update.DYNAMIC,
+            "Number of replication connections to each leader broker."),
     LISTENERS(
             "listeners",
             "PLAINTEXT://127.0.0.1:9092",
@@ -231,6 +338,12 @@ enum BrokerKey {
             ints(1, 10_000),
             Update.READ_ONLY,
             "Partition count of __transaction_state. Applies when the topic is created."),
+    TRANSACTION_REPLICAS(
+            "transaction.state.log.replication.factor",
+            "3",
+            ValueRule.shorts(1),
+            Update.READ_ONLY,
+            "Replication factor of __transaction_state, capped at the number of brokers."),
     TRANSACTION_TIMEOUT(
             "transaction.max.timeout.ms",
             "900000",
@@ -249,6 +362,12 @@ enum BrokerKey {
             ints(1, 10_000),
             Update.READ_ONLY,
             "Partition count of __consumer_offsets. Applies when the topic is created."),
+    OFFSETS_REPLICAS(
+            "offsets.topic.replication.factor",
+            "3",
+            ValueRule.shorts(1),
+            Update.READ_ONLY,
+            "Replication factor of __consumer_offsets, capped at the number of brokers."),
     GROUP_MIN_SESSION(
             "group.min.session.timeout.ms",
             "6000",

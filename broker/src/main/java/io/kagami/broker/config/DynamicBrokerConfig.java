@@ -22,7 +22,7 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
 
     private final BrokerConfig file;
     private final List<Consumer<BrokerConfig>> followers = new ArrayList<>();
-    private Map<String, String> changed = Map.of();
+    private volatile Map<String, String> changed = Map.of();
     private volatile BrokerConfig now;
 
     public DynamicBrokerConfig(BrokerConfig file) {
@@ -35,8 +35,22 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
     }
 
     /** What all logs on their way to another data directory together may copy; 0 holds them up. No key of the file, as in Apache Kafka. */
-    public synchronized long moveBytesPerSecond() {
-        String wanted = changed.get(MOVES_THROTTLE);
+    public long moveBytesPerSecond() {
+        return rate(MOVES_THROTTLE);
+    }
+
+    /** The limit on bytes sent to throttled followers, or {@code Long.MAX_VALUE}. */
+    public long leaderBytesPerSecond() {
+        return rate(LEADER_THROTTLE);
+    }
+
+    /** The limit on bytes fetched for throttled replicas, or {@code Long.MAX_VALUE}. */
+    public long followerBytesPerSecond() {
+        return rate(FOLLOWER_THROTTLE);
+    }
+
+    private long rate(String key) {
+        String wanted = changed.get(key);
         return wanted == null ? Long.MAX_VALUE : Long.parseLong(wanted.trim());
     }
 

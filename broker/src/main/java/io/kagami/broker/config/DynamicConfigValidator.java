@@ -9,12 +9,14 @@ public interface DynamicConfigValidator {
     /** Bytes per second that all logs on their way to another data directory together may copy. */
     String MOVES_THROTTLE = "replica.alter.log.dirs.io.max.bytes.per.second";
 
-    /**
-     * Rates that kafka-reassign-partitions sets and removes, and the file does not know. The first two slow down replicas that go to other brokers, of
-     * which there are none.
-     */
-    List<String> THROTTLES =
-            List.of("leader.replication.throttled.rate", "follower.replication.throttled.rate", MOVES_THROTTLE);
+    /** Bytes per second that a broker sends to throttled followers. */
+    String LEADER_THROTTLE = "leader.replication.throttled.rate";
+
+    /** Bytes per second that a broker fetches for its throttled replicas. */
+    String FOLLOWER_THROTTLE = "follower.replication.throttled.rate";
+
+    /** Rates that kafka-reassign-partitions sets and removes. As in Kafka, they are not keys of the server file. */
+    List<String> THROTTLES = List.of(LEADER_THROTTLE, FOLLOWER_THROTTLE, MOVES_THROTTLE);
 
     /**
      * Why this may not be, as a sentence for the client; empty when it may.

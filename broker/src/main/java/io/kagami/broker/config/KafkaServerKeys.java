@@ -57,24 +57,15 @@ final class KafkaServerKeys {
                 Optional.of(SECURITY + "Kagami runs no policy or quota plug-ins. Remove it to accept that");
             case "security.providers" ->
                 Optional.of(SECURITY + "Kagami uses the JVM's providers. Register it in java.security instead");
-            case "security.inter.broker.protocol" -> unless(value.equalsIgnoreCase("PLAINTEXT"), PLAINTEXT);
             case "ssl.client.auth" -> unless(value.equalsIgnoreCase("none"), PLAINTEXT);
-            case "offsets.topic.replication.factor",
-                    "transaction.state.log.replication.factor",
-                    "transaction.state.log.min.isr" ->
-                unless(value.equals("1"), DURABILITY + "Kagami keeps one replica. Set it to 1 to accept that");
-            case "controller.quorum.voters", "controller.quorum.bootstrap.servers" ->
+            case "transaction.state.log.min.isr" ->
                 unless(
-                        ValueRule.split(value).size() <= 1,
-                        DURABILITY + "Kagami is a single node and joins no quorum. Remove it to accept that");
+                        value.equals("1") || value.equals("2"),
+                        DURABILITY + "the minimum ISR of internal topics is 2. Remove it to accept that");
             case "remote.log.storage.system.enable" ->
                 unless(
                         value.equalsIgnoreCase("false"),
                         DURABILITY + "Kagami has no tiered storage. Remove it to keep all data on local disks");
-            case "process.roles" ->
-                unless(
-                        ValueRule.split(value).contains("broker"),
-                        "must include broker: Kagami cannot run as a dedicated controller");
             case "port", "host.name" -> Optional.of("is obsolete; use listeners=PLAINTEXT://HOST:PORT");
             case "advertised.port", "advertised.host.name" ->
                 Optional.of("is obsolete; use advertised.listeners=PLAINTEXT://HOST:PORT");

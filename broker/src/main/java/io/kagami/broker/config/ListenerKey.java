@@ -11,6 +11,9 @@ import org.apache.kafka.common.config.ConfigDef;
 
 /** The definition of a TLS or SASL config. Each can be set for all listeners, or with a prefix for one listener or one of its mechanisms. */
 record ListenerKey(String key, String defaultValue, ValueRule rule, String doc) {
+    static final String INTER_BROKER_MECHANISM = "sasl.mechanism.inter.broker.protocol";
+    static final String CONTROLLER_MECHANISM = "sasl.mechanism.controller.protocol";
+
     private static final ValueRule TEXT = ValueRule.any(ConfigDef.Type.STRING);
     private static final ValueRule SECRET = ValueRule.any(ConfigDef.Type.PASSWORD);
     private static final ValueRule LIST = ValueRule.any(ConfigDef.Type.LIST);
@@ -74,7 +77,20 @@ record ListenerKey(String key, String defaultValue, ValueRule rule, String doc) 
                     LIST,
                     "Any of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER and GSSAPI."),
             new ListenerKey(
-                    "sasl.jaas.config", "", SECRET, "The users for PLAIN, or the keytab and principal for GSSAPI."),
+                    "sasl.jaas.config",
+                    "",
+                    SECRET,
+                    "The users for PLAIN, or the keytab and principal for GSSAPI. Also the credentials of this node towards its peers."),
+            new ListenerKey(
+                    INTER_BROKER_MECHANISM,
+                    "",
+                    TEXT,
+                    "Mechanism with which brokers log in to each other. Defaults to the first enabled one."),
+            new ListenerKey(
+                    CONTROLLER_MECHANISM,
+                    "",
+                    TEXT,
+                    "Mechanism on the controller listener: PLAIN, OAUTHBEARER or GSSAPI. Defaults to the first enabled one."),
             new ListenerKey(
                     "sasl.server.max.receive.size",
                     "65536",

@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
@@ -48,20 +49,23 @@ final class ListenerReader {
         this.warnings = warnings;
     }
 
+    /** The listeners that serve clients. */
     List<Listener> listeners() {
         checkProtocolMap();
-        List<Listener> all = parseListeners(BrokerKey.LISTENERS, true).stream()
-                .map(this::narrowed)
-                .toList();
-        if (all.isEmpty()) {
+        List<Listener> declared = parseListeners(BrokerKey.LISTENERS);
+        if (declared.isEmpty()) {
             throw fault.apply(BrokerKey.LISTENERS, "must name at least one listener");
         }
+        List<Listener> all = declared.stream()
+                .filter(each -> !isController(each.name()))
+                .map(each -> narrowed(each, advertised(each.name())))
+                .toList();
         Set<String> addresses = new HashSet<>();
         for (Listener each : all) {
             if (each.address().port() != 0 && !addresses.add(each.address().toString())) {
                 throw fault.apply(BrokerKey.LISTENERS, "two listeners use the address " + each.address());
             }
-            ListenerSecurityConfig security = security(each);
+            ListenerSecurityConfig security = security(each.name());
             if (security.isSecured()) {
                 checkSecured(each, security);
             } else {
@@ -71,15 +75,101 @@ final class ListenerReader {
         return all;
     }
 
+    /** The listener with the first name in controller.listener.names, unchecked. */
+    Optional<Listener> controllerListener() {
+        List<Listener> declared = parseListeners(BrokerKey.LISTENERS);
+        return controllerNames().stream()
+                .limit(1)
+                .flatMap(name -> declared.stream().filter(each -> each.name().equalsIgnoreCase(name)))
+                .findFirst();
+    }
+
+    Optional<HostPort> advertisedController() {
+        return controllerListener()
+                .flatMap(listener -> advertised(listener.name()))
+                .filter(address -> !isWildcard(address.host()));
+    }
+
+    /**
+     * The controller listener as it is to be bound.
+     *
+     * @throws ConfigFault if it cannot be opened safely
+     */
+    Listener checkedController(Listener declared, HostPort advertised, List<Listener> others) {
+        Listener listener = narrowed(declared, Optional.of(advertised));
+        if (listener.address().port() != 0
+                && others.stream().anyMatch(each -> each.address().equals(listener.address()))) {
+            throw fault.apply(BrokerKey.LISTENERS, "two listeners use the address " + listener.address());
+        }
+        ListenerSecurityConfig security = security(listener.name());
+        if (security.isSecured()) {
+            checkSecured(listener, security);
+            if (security.peerMechanism(ListenerKey.CONTROLLER_MECHANISM).startsWith("SCRAM")) {
+                throw fault.apply(
+                        BrokerKey.CONTROLLER_LISTENERS,
+                        "listener " + listener.name()
+                                + " cannot use SCRAM, whose credentials are stored in the metadata"
+                                + " log that this listener replicates. Use mutual TLS, or set "
+                                + ListenerKey.CONTROLLER_MECHANISM + " to PLAIN, OAUTHBEARER or GSSAPI");
+            }
+            checkPeerMechanism(security, ListenerKey.CONTROLLER_MECHANISM);
+        } else if (!loopback(listener.address().host())) {
+            if (!Boolean.parseBoolean(text.apply(BrokerKey.ALLOW_PLAINTEXT))) {
+                throw fault.apply(
+                        BrokerKey.LISTENERS,
+                        "controller listener " + listener + " is plaintext and reachable from other machines, so anyone"
+                                + " could change the cluster's metadata. Secure it, or set allow.plaintext=true to accept that");
+            }
+            warnings.accept("controller listener " + listener
+                    + " is plaintext: anyone who can reach it may pose as a node of the cluster");
+        }
+        if (controllerNames().size() > 1) {
+            warnings.accept("Only the first listener in controller.listener.names is opened: " + listener);
+        }
+        return listener;
+    }
+
+    /** @throws ConfigFault if brokers could not log in to each other on this listener */
+    void checkInterBroker(String listener) {
+        checkPeerMechanism(security(listener), ListenerKey.INTER_BROKER_MECHANISM);
+    }
+
+    private void checkPeerMechanism(ListenerSecurityConfig security, String key) {
+        if (security.usesSasl() && !security.mechanisms().contains(security.peerMechanism(key))) {
+            throw fault.apply(
+                    BrokerKey.LISTENERS,
+                    key + " must be among the sasl.enabled.mechanisms of listener " + security.name() + ", "
+                            + security.mechanisms() + ", not " + security.peerMechanism(key));
+        }
+    }
+
+    private List<String> controllerNames() {
+        return ValueRule.split(text.apply(BrokerKey.CONTROLLER_LISTENERS));
+    }
+
+    private boolean isController(String listener) {
+        return controllerNames().stream().anyMatch(listener::equalsIgnoreCase);
+    }
+
+    private Optional<HostPort> advertised(String listener) {
+        return parseListeners(BrokerKey.ADVERTISED_LISTENERS).stream()
+                .filter(each -> each.name().equalsIgnoreCase(listener))
+                .map(Listener::address)
+                .findFirst();
+    }
+
+    static boolean isWildcard(String host) {
+        return host.isEmpty() || host.equals("0.0.0.0") || host.equals("::");
+    }
+
     /** Kafka's stock file binds all interfaces but advertises localhost, so loopback serves the same clients. */
-    private Listener narrowed(Listener listener) {
+    private Listener narrowed(Listener listener, Optional<HostPort> advertised) {
         if (!listener.address().host().isEmpty()
-                || security(listener).isSecured()
+                || security(listener.name()).isSecured()
                 || Boolean.parseBoolean(text.apply(BrokerKey.ALLOW_PLAINTEXT))
-                || parseListeners(BrokerKey.ADVERTISED_LISTENERS, false).stream()
-                        .noneMatch(each -> each.name().equalsIgnoreCase(listener.name())
-                                && Set.of("localhost", "127.0.0.1")
-                                        .contains(each.address().host()))) {
+                || advertised
+                        .filter(address -> Set.of("localhost", "127.0.0.1").contains(address.host()))
+                        .isEmpty()) {
             return listener;
         }
         warnings.accept("listener " + listener + " is advertised as localhost and binds 127.0.0.1 only; set"
@@ -132,15 +222,18 @@ final class ListenerReader {
         }
     }
 
-    private ListenerSecurityConfig security(Listener listener) {
-        SecurityProtocol protocol = ListenerSecurityConfig.protocolOf(
-                        listener.name(), text.apply(BrokerKey.SECURITY_MAP))
+    private ListenerSecurityConfig security(String listener) {
+        String protocolMap = text.apply(BrokerKey.SECURITY_MAP);
+        SecurityProtocol protocol = (isController(listener)
+                        ? ListenerSecurityConfig.controllerProtocolOf(
+                                listener, protocolMap, text.apply(BrokerKey.LISTENERS))
+                        : ListenerSecurityConfig.protocolOf(listener, protocolMap))
                 .orElseThrow(
                         () -> fault.apply(
                                 BrokerKey.LISTENERS,
-                                "listener " + listener.name()
+                                "listener " + listener
                                         + " has no known security protocol; map it to PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL with listener.security.protocol.map"));
-        return new ListenerSecurityConfig(listener.name(), protocol, file);
+        return new ListenerSecurityConfig(listener, protocol, file);
     }
 
     private void checkSecured(Listener listener, ListenerSecurityConfig security) {
@@ -177,7 +270,10 @@ final class ListenerReader {
         Map<String, HostPort> result = new LinkedHashMap<>();
         Map<String, String> names = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         listeners.forEach(each -> names.put(each.name(), each.name()));
-        for (Listener each : parseListeners(BrokerKey.ADVERTISED_LISTENERS, false)) {
+        for (Listener each : parseListeners(BrokerKey.ADVERTISED_LISTENERS)) {
+            if (isController(each.name())) {
+                continue;
+            }
             if (!names.containsKey(each.name())) {
                 throw fault.apply(BrokerKey.ADVERTISED_LISTENERS, "listeners does not define " + each.name());
             }
@@ -187,8 +283,7 @@ final class ListenerReader {
             result.put(names.get(each.name()), each.address());
         }
         for (Listener each : listeners) {
-            String host = each.address().host();
-            if (!result.containsKey(each.name()) && (host.isEmpty() || host.equals("0.0.0.0") || host.equals("::"))) {
+            if (!result.containsKey(each.name()) && isWildcard(each.address().host())) {
                 throw fault.apply(
                         BrokerKey.LISTENERS,
                         "listener " + each
@@ -198,7 +293,7 @@ final class ListenerReader {
         return result;
     }
 
-    private List<Listener> parseListeners(BrokerKey key, boolean emptyHost) {
+    private List<Listener> parseListeners(BrokerKey key) {
         List<Listener> all = new ArrayList<>();
         Set<String> names = new HashSet<>();
         for (String each : ValueRule.split(text.apply(key))) {
@@ -206,7 +301,7 @@ final class ListenerReader {
             if (!match.matches() || Integer.parseInt(match.group(3)) > 65_535) {
                 throw fault.apply(key, "\"" + each + "\" is not NAME://host:port");
             }
-            if (match.group(2).isEmpty() && !emptyHost) {
+            if (match.group(2).isEmpty() && key == BrokerKey.ADVERTISED_LISTENERS && !isController(match.group(1))) {
                 throw fault.apply(key, "\"" + each + "\" has no host");
             }
             if (!names.add(match.group(1))) {
@@ -217,7 +312,7 @@ final class ListenerReader {
         return List.copyOf(all);
     }
 
-    private static HostPort hostPort(String host, String port) {
+    static HostPort hostPort(String host, String port) {
         boolean bracketed = host.startsWith("[");
         return new HostPort(bracketed ? host.substring(1, host.length() - 1) : host, Integer.parseInt(port));
     }

@@ -37,6 +37,24 @@ public final class ListenerSecurityConfig {
                 .findFirst();
     }
 
+    /** As in Kafka, a controller listener is PLAINTEXT by default only if no protocol is mapped and no listener is secured. */
+    static Optional<SecurityProtocol> controllerProtocolOf(String listener, String protocolMap, String listeners) {
+        boolean plain = protocolMap.isEmpty()
+                && ValueRule.split(listeners).stream()
+                        .flatMap(each -> protocolOf(each.split(":", 2)[0], "").stream())
+                        .allMatch(SecurityProtocol.PLAINTEXT::equals);
+        return protocolOf(listener, protocolMap)
+                .or(() -> plain ? Optional.of(SecurityProtocol.PLAINTEXT) : Optional.empty());
+    }
+
+    /** The mechanism with which this node logs in to the same listener of a peer; empty without SASL. */
+    String peerMechanism(String key) {
+        String wanted = value(null, key).toUpperCase(Locale.ROOT);
+        return wanted.isEmpty() || !usesSasl()
+                ? mechanisms().stream().findFirst().orElse("")
+                : wanted;
+    }
+
     public String name() {
         return name;
     }

@@ -15,7 +15,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /** Reduces a server file, which may have been written for Apache Kafka, to valid values of {@link BrokerKey}s. */
@@ -52,11 +51,8 @@ final class ServerFile {
         if (!errors.isEmpty()) {
             throw new ConfigFault(String.join("\n", errors));
         }
-        List<String> closed = dropControllerListeners(BrokerKey.LISTENERS);
-        dropControllerListeners(BrokerKey.ADVERTISED_LISTENERS);
         if (!ignored.isEmpty()) {
-            warnings.add("Ignoring Apache Kafka keys that have no effect in Kagami: " + String.join(", ", ignored)
-                    + (closed.isEmpty() ? "" : ". Controller listeners are not opened: " + String.join(", ", closed)));
+            warnings.add("Ignoring Apache Kafka keys that have no effect in Kagami: " + String.join(", ", ignored));
         }
         warnOfUnread(variables);
     }
@@ -152,9 +148,7 @@ final class ServerFile {
     /** Shows the value as it was written: what a config provider returned may be secret. */
     private static boolean isListenerSecurity(String key) {
         ListenerKey.Name name = ListenerKey.Name.parse(key);
-        return name.isTlsOrSasl()
-                || (name.listener() != null && !name.key().startsWith("max.connection"))
-                || key.equals("security.inter.broker.protocol");
+        return name.isTlsOrSasl() || (name.listener() != null && !name.key().startsWith("max.connection"));
     }
 
     /** The listener names in the value of a key, in lower case. */
@@ -166,18 +160,20 @@ final class ServerFile {
 
     private boolean hasSecuredListener() {
         String protocolMap = file.values().getOrDefault(BrokerKey.SECURITY_MAP.key(), "");
+        String listeners = file.values().getOrDefault(BrokerKey.LISTENERS.key(), "");
+        List<String> controllers = listenerNames(BrokerKey.CONTROLLER_LISTENERS.key());
         return listenerNames(BrokerKey.LISTENERS.key()).stream()
-                .anyMatch(listener -> !ListenerSecurityConfig.protocolOf(listener, protocolMap)
-                        .equals(Optional.of(SecurityProtocol.PLAINTEXT)));
+                .map(listener -> controllers.contains(listener)
+                        ? ListenerSecurityConfig.controllerProtocolOf(listener, protocolMap, listeners)
+                        : ListenerSecurityConfig.protocolOf(listener, protocolMap))
+                .anyMatch(protocol -> !protocol.equals(Optional.of(SecurityProtocol.PLAINTEXT)));
     }
 
     /** A misspelled key or listener name is an error, because it could leave a listener open. */
     private void reviewListenerKey(String key, String value) {
         ListenerKey.Name name = ListenerKey.Name.parse(key);
         if (name.listener() != null
-                && listenerNames("controller.listener.names").contains(name.listener())) {
-            ignored.add(ConfigText.key(key));
-        } else if (name.listener() != null
+                && !listenerNames(BrokerKey.CONTROLLER_LISTENERS.key()).contains(name.listener())
                 && !listenerNames(BrokerKey.LISTENERS.key()).contains(name.listener())) {
             errors.add(subject(key) + "names a listener that listeners does not define; correct or remove it");
         } else if (name.definition().isPresent()) {
@@ -213,20 +209,6 @@ final class ServerFile {
                 .or(() -> Spelling.closest(key, candidates))
                 .map(closest -> "did you mean " + closest + "?")
                 .orElse("correct or remove it");
-    }
-
-    /** Every open listener serves clients, which a controller listener must not. Returns the dropped listeners. */
-    private List<String> dropControllerListeners(BrokerKey key) {
-        List<String> names = ValueRule.split(file.values().getOrDefault("controller.listener.names", ""));
-        Entry entry = entries.get(key.key());
-        if (entry == null || names.isEmpty()) {
-            return List.of();
-        }
-        Map<Boolean, List<String>> byRole = ValueRule.split(entry.value()).stream()
-                .collect(Collectors.partitioningBy(
-                        listener -> names.stream().anyMatch(listener.split(":", 2)[0]::equalsIgnoreCase)));
-        entries.put(key.key(), new Entry(String.join(",", byRole.get(false)), entry.where()));
-        return byRole.get(true).stream().map(ConfigText::escape).toList();
     }
 
     /** The start scripts of Kafka's container images turn such variables into keys. */

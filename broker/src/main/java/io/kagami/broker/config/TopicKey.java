@@ -163,21 +163,25 @@ enum TopicKey {
             "unclean.leader.election.enable",
             "false",
             bool(),
-            "No effect: each partition has one replica."),
+            "Elects a replica outside the ISR when no other is left, which can lose acknowledged records."),
     MIN_INSYNC_REPLICAS(
-            "min.insync.replicas", "min.insync.replicas", "1", ints(1), "No effect: each partition has one replica."),
+            "min.insync.replicas",
+            "min.insync.replicas",
+            "1",
+            ints(1),
+            "Minimum ISR size for writes with acks=all and for the high watermark to advance, capped at the replication factor."),
     LEADER_REPLICATION_THROTTLED_REPLICAS(
             "leader.replication.throttled.replicas",
             null,
             "",
             throttledReplicas(),
-            "No effect: each partition has one replica."),
+            "Replicas, as partition:broker or *, to which leader.replication.throttled.rate applies while they serve a follower outside the ISR."),
     FOLLOWER_REPLICATION_THROTTLED_REPLICAS(
             "follower.replication.throttled.replicas",
             null,
             "",
             throttledReplicas(),
-            "No effect: each partition has one replica."),
+            "Replicas, as partition:broker or *, to which follower.replication.throttled.rate applies while they are outside the ISR."),
     REMOTE_STORAGE_ENABLE(
             "remote.storage.enable", null, "false", bool(), "Must be false: Kagami has no tiered storage."),
     LOCAL_RETENTION_MS(

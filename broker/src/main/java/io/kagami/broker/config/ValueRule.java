@@ -36,6 +36,10 @@ record ValueRule(ConfigDef.Type type, Number min, Number max, List<String> choic
         return range(ConfigDef.Type.INT, min, max);
     }
 
+    static ValueRule shorts(int min) {
+        return range(ConfigDef.Type.SHORT, min, (int) Short.MAX_VALUE);
+    }
+
     static ValueRule longs(long min) {
         return longs(min, Long.MAX_VALUE);
     }
@@ -59,6 +63,15 @@ record ValueRule(ConfigDef.Type type, Number min, Number max, List<String> choic
                 null,
                 List.of("delete", "compact", "compact,delete", "delete,compact"),
                 ConfigDef.ValidList.in("compact", "delete"));
+    }
+
+    static ValueRule roles() {
+        return new ValueRule(
+                ConfigDef.Type.LIST,
+                null,
+                null,
+                List.of("broker", "controller", "broker,controller", "controller,broker"),
+                ConfigDef.ValidList.in("broker", "controller"));
     }
 
     static ValueRule gzipLevel() {

@@ -45,7 +45,7 @@ class ServerFileTest {
                 "broker.id=7",
                 "log.roll.hours=1",
                 "num.io.threads=4",
-                "offsets.topic.replication.factor=1",
+                "transaction.state.log.min.isr=1",
                 "zookeeper.connect=localhost:2181");
         assertThat(config.nodeId()).isEqualTo(7);
         assertThat(config.topicDefaults()).containsEntry("segment.ms", "3600000");
@@ -55,7 +55,7 @@ class ServerFileTest {
         assertThat(config.warnings())
                 .singleElement()
                 .asString()
-                .endsWith("num.io.threads, offsets.topic.replication.factor, zookeeper.connect");
+                .endsWith("num.io.threads, transaction.state.log.min.isr, zookeeper.connect");
     }
 
     @Test
@@ -73,9 +73,8 @@ class ServerFileTest {
                 "authorizer.class.name=a.B | weaken security",
                 "ssl.keystore.password=canary | weaken security",
                 "listener.name.a.plain.sasl.jaas.config=M required password=canary; | weaken security",
-                "offsets.topic.replication.factor=3 | weaken durability",
-                "controller.quorum.voters=1@a:1,2@b:1 | weaken durability",
-                "process.roles=controller | must include broker",
+                "transaction.state.log.min.isr=3 | weaken durability",
+                "process.roles=observer | must be one of broker",
                 "port=9093 | use listeners",
                 "log.roll.hours=0 | sets log.roll.ms",
                 "log.roll.hours=9223372036854775807 | must be an integer",
@@ -90,7 +89,7 @@ class ServerFileTest {
     }
 
     @Test
-    void aSingleNodeKraftFileStartsOnLoopbackWithoutItsControllerListener() throws IOException {
+    void aSingleNodeKraftFileStartsOnLoopback() throws IOException {
         BrokerConfig config = load(
                 "\ufefflog.dirs=" + dir.resolve("data"),
                 "process.roles=broker,controller",
