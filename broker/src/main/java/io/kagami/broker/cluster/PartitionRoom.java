@@ -20,18 +20,35 @@ public final class PartitionRoom {
 
     private PartitionRoom() {}
 
-    /** Why a client's request may not make so many more partitions, all its topics together; empty when it may. */
-    public static Optional<Refusal> forClient(ClusterImage image, long added) {
-        return refusal(image, added, FileDisk.filesMax(), 0);
+    /** How many replicas of the new partitions this broker gets; an even share if the cluster chooses. */
+    public static long share(ClusterImage image, int nodeId, long partitions, Placement placement) {
+        if (!placement.replicas().isEmpty()) {
+            return placement.replicas().stream()
+                    .filter(replicas -> replicas.contains(nodeId))
+                    .count();
+        }
+        int brokers = Math.max(1, image.brokers().active().size());
+        int factor = Math.max(1, Math.min(brokers, placement.replicationFactor()));
+        return (partitions * factor + brokers - 1) / brokers;
+    }
+
+    /** Why a client's request may not add so many replicas to this broker, all its topics together; empty when it may. */
+    public static Optional<Refusal> forClient(ClusterImage image, int nodeId, long added) {
+        return refusal(image, nodeId, added, FileDisk.filesMax(), 0);
     }
 
     /** The same for whoever asks for partitions of this topic, the broker itself included. */
-    static Optional<Refusal> forAll(ClusterImage image, String topic, long added) {
-        return refusal(image, added, FileDisk.filesMax(), OwnTopics.contains(topic) ? OWN_PARTITIONS : 0);
+    static Optional<Refusal> forAll(ClusterImage image, int nodeId, String topic, long added) {
+        return refusal(image, nodeId, added, FileDisk.filesMax(), OwnTopics.contains(topic) ? OWN_PARTITIONS : 0);
     }
 
-    static Optional<Refusal> refusal(ClusterImage image, long added, long filesMax, int beyond) {
-        long there = image.partitions();
+    static Optional<Refusal> refusal(ClusterImage image, int nodeId, long added, long filesMax, int beyond) {
+        long there = image.brokers().singleNode()
+                ? image.partitions()
+                : image.topics().values().stream()
+                        .flatMap(topic -> topic.partitionImages().stream())
+                        .filter(partition -> partition.hostedBy(nodeId))
+                        .count();
         long room = Math.min(filesMax - filesMax / 5, Math.max(filesMax / 4, filesMax - OTHER_FILES)) + beyond;
         return there + added <= room
                 ? Optional.empty()

@@ -278,15 +278,16 @@ public final class RaftCluster implements Cluster {
     private CompletionStage<ClusterImage> proposePartitions(
             String topic, int added, Placement placement, Function<List<List<Integer>>, ClusterRecord> record) {
         ClusterState image = machine.state();
-        long onTheirWay = partitionsOnTheirWay.addAndGet(added);
+        long share = PartitionRoom.share(image, nodeId, added, placement);
+        long onTheirWay = partitionsOnTheirWay.addAndGet(share);
         return placement
                 .check(image.brokers())
-                .or(() -> PartitionRoom.forAll(image, topic, onTheirWay))
+                .or(() -> PartitionRoom.forAll(image, nodeId, topic, onTheirWay))
                 .<CompletionStage<ClusterImage>>map(
                         refusal -> CompletableFuture.failedFuture(new Refused(refusal.errorCode(), refusal.message())))
                 .orElseGet(() -> propose(record.apply(placement.choose(
                         image.brokers(), added, ThreadLocalRandom.current().nextInt()))))
-                .whenComplete((result, failure) -> partitionsOnTheirWay.addAndGet(-added));
+                .whenComplete((result, failure) -> partitionsOnTheirWay.addAndGet(-share));
     }
 
     @Override

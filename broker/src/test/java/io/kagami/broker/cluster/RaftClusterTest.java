@@ -80,13 +80,13 @@ class RaftClusterTest {
     void thereAreFewerPartitionsThanFiles() {
         createTopic("two", Uuid.ZERO_UUID, null);
         ClusterImage image = cluster.image();
-        assertThat(PartitionRoom.refusal(image, 7998, 10_000, 0)).isEmpty();
-        assertThat(PartitionRoom.refusal(image, 7999, 10_000, 0))
+        assertThat(PartitionRoom.refusal(image, 1, 7998, 10_000, 0)).isEmpty();
+        assertThat(PartitionRoom.refusal(image, 1, 7999, 10_000, 0))
                 .hasValueSatisfying(refusal ->
                         assertThat(refusal.message()).contains("7999 more", "the 2 there", "10000", "8000 partitions"));
-        assertThat(PartitionRoom.refusal(image, 7999, 10_000, 1)).isEmpty();
-        assertThat(PartitionRoom.refusal(image, 522, 1_024, 0)).isEmpty();
-        assertThat(PartitionRoom.refusal(image, 523, 1_024, 0)).isPresent();
+        assertThat(PartitionRoom.refusal(image, 1, 7999, 10_000, 1)).isEmpty();
+        assertThat(PartitionRoom.refusal(image, 1, 522, 1_024, 0)).isEmpty();
+        assertThat(PartitionRoom.refusal(image, 1, 523, 1_024, 0)).isPresent();
     }
 
     /** A request of a client may change so many topics. */

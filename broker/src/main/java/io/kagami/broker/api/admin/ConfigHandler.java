@@ -9,6 +9,7 @@ import io.kagami.broker.config.LoggerConfigs;
 import io.kagami.broker.config.MirrorConfigs;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.config.TopicDefaults;
+import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.MirrorResource;
@@ -78,10 +79,17 @@ final class ConfigHandler {
         }
         for (ConfigResource.Type type : List.of(ConfigResource.Type.BROKER, ConfigResource.Type.BROKER_LOGGER)) {
             if (asked(body, type)) {
-                add(reply, type, "" + cluster.nodeId());
+                brokerIds().forEach(id -> add(reply, type, Integer.toString(id)));
             }
         }
         return CompletableFuture.completedFuture(reply);
+    }
+
+    private List<Integer> brokerIds() {
+        List<BrokerImage> registered = cluster.image().brokers().all();
+        return registered.isEmpty()
+                ? List.of(cluster.nodeId())
+                : registered.stream().map(BrokerImage::id).toList();
     }
 
     private void addSubscriptions(ListConfigResourcesResponseData reply) {

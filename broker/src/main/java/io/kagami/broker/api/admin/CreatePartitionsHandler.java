@@ -3,6 +3,7 @@ package io.kagami.broker.api.admin;
 import io.kagami.broker.api.MetadataErrors;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.PartitionRoom;
+import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRules;
 import io.kagami.broker.core.cluster.OwnTopics;
@@ -11,13 +12,14 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Request;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsAssignment;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
@@ -51,10 +53,13 @@ final class CreatePartitionsHandler {
             }
         }
         long added = 0;
+        long addedHere = 0;
         for (CreatePartitionsTopic topic : body.topics()) {
             TopicImage here = image.topics().get(topic.name());
             if (here != null && !duplicates.contains(topic.name())) {
-                added += Math.max(0, (long) topic.count() - here.partitions());
+                long more = Math.max(0, (long) topic.count() - here.partitions());
+                added += more;
+                addedHere += PartitionRoom.share(image, cluster.nodeId(), more, placement(topic, here));
             }
         }
         CreatePartitionsResponseData answer = new CreatePartitionsResponseData();
@@ -62,7 +67,8 @@ final class CreatePartitionsHandler {
             body.topics().forEach(topic -> answer.results().add(result(topic.name(), tooMany())));
             return CompletableFuture.completedFuture(answer);
         }
-        Refusal noRoom = PartitionRoom.forClient(image, added).orElse(null);
+        Refusal noRoom =
+                PartitionRoom.forClient(image, cluster.nodeId(), addedHere).orElse(null);
         duplicates.forEach(
                 name -> answer.results().add(result(name, refusal(Errors.INVALID_REQUEST, "Duplicate topic name."))));
         List<CompletableFuture<CreatePartitionsTopicResult>> results = new ArrayList<>();
@@ -90,8 +96,21 @@ final class CreatePartitionsHandler {
         }
         int added = asked.count() - topic.partitions();
         return mirrored.beforeGrowth(topic, asked.count())
-                .thenCompose(ready -> cluster.growTopic(topic.id(), Collections.nCopies(added, 0), false))
+                .thenCompose(ready -> cluster.growTopic(topic.id(), added, placement(asked, topic)))
                 .handle((image, failure) -> failure == null ? null : MetadataErrors.refusalIn(failure));
+    }
+
+    private static Placement placement(CreatePartitionsTopic asked, TopicImage topic) {
+        return asked.assignments() == null || asked.assignments().isEmpty()
+                ? Placement.automatic(factor(topic))
+                : Placement.manual(asked.assignments().stream()
+                        .map(CreatePartitionsAssignment::brokerIds)
+                        .toList());
+    }
+
+    /** New partitions get as many replicas as the first one has once its reassignment, if any, is complete. */
+    private static int factor(TopicImage topic) {
+        return Math.max(1, topic.partition(0).target().size());
     }
 
     private Refusal refusal(CreatePartitionsTopic asked, TopicImage topic) {
@@ -119,23 +138,28 @@ final class CreatePartitionsHandler {
                     "The topic " + topic.name() + " currently has " + now + " partition(s); " + asked.count()
                             + " would not be an increase.");
         }
-        return asked.assignments() == null ? null : assignments(asked.assignments(), asked.count() - now);
+        PlacementRules rules = new PlacementRules(cluster.image().brokers(), cluster.nodeId());
+        return asked.assignments() == null
+                ? rules.checkFactor(factor(topic)).orElse(null)
+                : assignments(rules, topic, asked.assignments(), asked.count() - now);
     }
 
     private static Refusal tooMany() {
         return refusal(Errors.POLICY_VIOLATION, "Excessively large number of additional partitions per request.");
     }
 
-    private Refusal assignments(List<CreatePartitionsAssignment> assignments, int added) {
+    private static Refusal assignments(
+            PlacementRules rules, TopicImage topic, List<CreatePartitionsAssignment> assignments, int added) {
         if (assignments.size() != added) {
             return refusal(
                     Errors.INVALID_REPLICA_ASSIGNMENT,
                     "Attempted to add " + added + " additional partition(s), but only " + assignments.size()
                             + " assignment(s) were specified.");
         }
-        return assignments.stream()
-                .map(one -> TopicHandler.assignment(one.brokerIds(), cluster.nodeId()))
-                .filter(problem -> problem != null)
+        return IntStream.range(0, added)
+                .mapToObj(i -> rules.checkNew(
+                        topic.partitions() + i, assignments.get(i).brokerIds(), factor(topic)))
+                .flatMap(Optional::stream)
                 .findFirst()
                 .orElse(null);
     }

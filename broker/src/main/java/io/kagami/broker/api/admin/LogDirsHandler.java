@@ -146,14 +146,17 @@ public final class LogDirsHandler implements Handler {
         if (target.isEmpty()) {
             return CompletableFuture.completedFuture(Errors.LOG_DIR_NOT_FOUND);
         }
-        Partition partition = partitions.get(name.topic(), name.partition()).orElse(null);
+        Partition partition = partitions.replica(name.topic(), name.partition()).orElse(null);
         if (target.get().trouble().isPresent() || (partition != null && partition.mode() == Partition.Mode.OFFLINE)) {
             return CompletableFuture.completedFuture(Errors.KAFKA_STORAGE_ERROR);
         }
         Path path = target.get().path();
         if (partition == null) {
             logs.moves().wish(name, path);
-            return CompletableFuture.completedFuture(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+            // kafka-reassign-partitions retries REPLICA_NOT_AVAILABLE until the reassignment has created the replica.
+            boolean exists = partitions.absence(name.topic(), name.partition()) == Errors.NOT_LEADER_OR_FOLLOWER;
+            return CompletableFuture.completedFuture(
+                    exists ? Errors.REPLICA_NOT_AVAILABLE : Errors.UNKNOWN_TOPIC_OR_PARTITION);
         }
         return CompletableFuture.runAsync(() -> logs.moves().begin(name, path), partition.loop())
                 .handle((nothing, failure) -> {

@@ -12,7 +12,7 @@ public final class MetadataApis {
     private MetadataApis() {}
 
     /**
-     * @param led whether a partition of this number has a log that can be read here; without one it has no leader
+     * @param led whether the log of a partition that this broker leads can be read; if not, the partition has no leader
      */
     public static Map<Short, Handler> handlers(
             Cluster cluster,
@@ -25,24 +25,36 @@ public final class MetadataApis {
         CreatePartitionsHandler growth = new CreatePartitionsHandler(cluster, mirrored);
         ConfigHandler configs = new ConfigHandler(cluster, options);
         AlterConfigsHandler alterations = new AlterConfigsHandler(cluster, options, admission);
-        ReplicasHandler replicas = new ReplicasHandler(cluster);
-        FixedClusterHandler fixed = new FixedClusterHandler(cluster.nodeId());
+        ReassignmentsHandler reassignments = new ReassignmentsHandler(cluster);
+        FeaturesHandler features = new FeaturesHandler(cluster.nodeId());
 
         return Map.ofEntries(
                 Map.entry(ApiKeys.METADATA.id, metadata::metadata),
                 Map.entry(ApiKeys.DESCRIBE_CLUSTER.id, metadata::describeCluster),
                 Map.entry(ApiKeys.DESCRIBE_TOPIC_PARTITIONS.id, metadata::describeTopicPartitions),
-                Map.entry(ApiKeys.CREATE_TOPICS.id, topics::create),
-                Map.entry(ApiKeys.DELETE_TOPICS.id, topics::delete),
-                Map.entry(ApiKeys.CREATE_PARTITIONS.id, growth::create),
+                Map.entry(ApiKeys.CREATE_TOPICS.id, upToDate(cluster, topics::create)),
+                Map.entry(ApiKeys.DELETE_TOPICS.id, upToDate(cluster, topics::delete)),
+                Map.entry(ApiKeys.CREATE_PARTITIONS.id, upToDate(cluster, growth::create)),
                 Map.entry(ApiKeys.DESCRIBE_CONFIGS.id, configs::describe),
                 Map.entry(ApiKeys.LIST_CONFIG_RESOURCES.id, configs::list),
-                Map.entry(ApiKeys.ALTER_CONFIGS.id, alterations::alter),
-                Map.entry(ApiKeys.INCREMENTAL_ALTER_CONFIGS.id, alterations::alterIncrementally),
-                Map.entry(ApiKeys.ELECT_LEADERS.id, replicas::elect),
-                Map.entry(ApiKeys.ALTER_PARTITION_REASSIGNMENTS.id, replicas::reassign),
-                Map.entry(ApiKeys.LIST_PARTITION_REASSIGNMENTS.id, replicas::reassignments),
-                Map.entry(ApiKeys.UPDATE_FEATURES.id, fixed::updateFeatures),
-                Map.entry(ApiKeys.UNREGISTER_BROKER.id, fixed::unregisterBroker));
+                Map.entry(ApiKeys.ALTER_CONFIGS.id, upToDate(cluster, alterations::alter)),
+                Map.entry(ApiKeys.INCREMENTAL_ALTER_CONFIGS.id, upToDate(cluster, alterations::alterIncrementally)),
+                Map.entry(ApiKeys.ELECT_LEADERS.id, upToDate(cluster, new ElectLeadersHandler(cluster))),
+                Map.entry(ApiKeys.ALTER_PARTITION_REASSIGNMENTS.id, upToDate(cluster, reassignments::alter)),
+                Map.entry(ApiKeys.LIST_PARTITION_REASSIGNMENTS.id, upToDate(cluster, reassignments::list)),
+                Map.entry(ApiKeys.UPDATE_FEATURES.id, features::updateFeatures),
+                Map.entry(ApiKeys.UNREGISTER_BROKER.id, new UnregisterBrokerHandler(cluster)));
+    }
+
+    /**
+     * Kafka's controller handles these requests, so they see every earlier change, whichever broker took it. Without a quorum the handler
+     * runs on the local image: what is local still works, and a proposal reports the lost quorum.
+     */
+    private static Handler upToDate(Cluster cluster, Handler handler) {
+        return (request, session) -> cluster.image().brokers().singleNode()
+                ? handler.handle(request, session)
+                : cluster.barrier()
+                        .handle((image, failure) -> handler.handle(request, session))
+                        .thenCompose(response -> response);
     }
 }

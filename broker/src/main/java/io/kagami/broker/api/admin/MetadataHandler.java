@@ -1,7 +1,7 @@
 package io.kagami.broker.api.admin;
 
-import io.kagami.broker.api.HostPort;
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
@@ -9,7 +9,6 @@ import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.acl.AclResource;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -43,14 +42,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Metadata 0-13, DescribeCluster 0-2, DescribeTopicPartitions 0, answered from the current image as Kafka 4.4.0 does. A missing topic is
  * created only where the request and {@code auto.create.topics.enable} both allow it; the first answer says UNKNOWN_TOPIC_OR_PARTITION
- * all the same. Internal topics and {@link AwaitedTopics} are never created this way. A partition whose log cannot be read has no leader and an offline replica, as in Kafka when a directory
- * fails. Not here: racks.
+ * all the same. Internal topics and {@link AwaitedTopics} are never created this way. {@link ClientView} decides which brokers and replicas
+ * count as available.
  */
 final class MetadataHandler {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataHandler.class);
     private static final int PARTITIONS_PER_ANSWER_MAX = 2000;
     private static final short BY_ID_FROM = 12;
-    private static final int NO_LEADER = -1;
+    private static final short LISTENER_ERROR_FROM = 6;
     private static final byte BROKERS = 1;
     private static final byte CONTROLLERS = 2;
     /** Operations on a topic, as KIP-430 numbers them: read, write, create, delete, alter, describe, describe and alter configs. */
@@ -77,27 +76,28 @@ final class MetadataHandler {
             return CompletableFuture.completedFuture(refused(asked));
         }
         ClusterImage image = cluster.image();
-        HostPort here = options.advertised().apply(session.listener());
+        ClientView view = view(image, session);
         Access access = session.access();
         MetadataResponseData answer =
-                new MetadataResponseData().setClusterId(image.clusterId()).setControllerId(cluster.nodeId());
-        answer.brokers()
+                new MetadataResponseData().setClusterId(image.clusterId()).setControllerId(view.controllerId());
+        view.active().forEach(node -> answer.brokers()
                 .add(new MetadataResponseBroker()
-                        .setNodeId(cluster.nodeId())
-                        .setHost(here.host())
-                        .setPort(here.port()));
+                        .setNodeId(node.id())
+                        .setHost(node.address().host())
+                        .setPort(node.address().port())
+                        .setRack(node.rack())));
         if (version >= 8 && version <= 10 && body.includeClusterAuthorizedOperations()) {
             answer.setClusterAuthorizedOperations(clusterOperations(session.access()));
         }
         if (asked == null || (version == 0 && asked.isEmpty())) {
             image.topics().values().stream()
                     .filter(topic -> isVisible(access, topic.name()))
-                    .forEach(topic -> answer.topics().add(known(topic)));
+                    .forEach(topic -> answer.topics().add(known(topic, view)));
         } else if (asked.stream().anyMatch(topic -> !topic.topicId().equals(Uuid.ZERO_UUID))) {
-            byId(image, access, asked, answer);
+            byId(image, view, access, asked, answer);
         } else {
             boolean mayCreate = options.autoCreateTopics() && (version < 4 || body.allowAutoTopicCreation());
-            byName(image, access, asked, mayCreate, answer);
+            byName(image, view, access, asked, mayCreate, answer);
         }
         if (version >= 8 && body.includeTopicAuthorizedOperations()) {
             // also of names that there are not: one may create them
@@ -106,11 +106,42 @@ final class MetadataHandler {
                             topic.name() != null && topic.errorCode() != Errors.TOPIC_AUTHORIZATION_FAILED.code())
                     .forEach(topic -> topic.setTopicAuthorizedOperations(topicOperations(access, topic.name())));
         }
+        if (version < LISTENER_ERROR_FROM) {
+            answer.topics()
+                    .forEach(topic -> topic.partitions().forEach(partition -> downgrade(partition, version, view)));
+        }
         return CompletableFuture.completedFuture(answer);
+    }
+
+    private ClientView view(ClusterImage image, Session session) {
+        String listener = session.listener();
+        return new ClientView(
+                image.brokers(),
+                cluster.nodeId(),
+                listener,
+                options.advertised().apply(listener),
+                led);
+    }
+
+    /** Old versions lack LISTENER_NOT_FOUND, and version 0 must not name a broker that the response does not list. */
+    private static void downgrade(MetadataResponsePartition partition, short version, ClientView view) {
+        if (partition.errorCode() == Errors.LISTENER_NOT_FOUND.code()) {
+            partition.setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
+        }
+        if (version == 0 && !partition.replicaNodes().stream().allMatch(view::isActive)) {
+            partition.setReplicaNodes(
+                    partition.replicaNodes().stream().filter(view::isActive).toList());
+            partition.setIsrNodes(
+                    partition.isrNodes().stream().filter(view::isActive).toList());
+            if (partition.errorCode() == Errors.NONE.code()) {
+                partition.setErrorCode(Errors.REPLICA_NOT_AVAILABLE.code());
+            }
+        }
     }
 
     private void byName(
             ClusterImage image,
+            ClientView view,
             Access access,
             List<MetadataRequestTopic> asked,
             boolean mayCreate,
@@ -132,7 +163,7 @@ final class MetadataHandler {
             }
             if (topic != null) {
                 if (answer.topics().find(name) == null) {
-                    answer.topics().add(known(topic));
+                    answer.topics().add(known(topic, view));
                 }
                 continue;
             }
@@ -160,8 +191,12 @@ final class MetadataHandler {
         return answer;
     }
 
-    private void byId(
-            ClusterImage image, Access access, List<MetadataRequestTopic> asked, MetadataResponseData answer) {
+    private static void byId(
+            ClusterImage image,
+            ClientView view,
+            Access access,
+            List<MetadataRequestTopic> asked,
+            MetadataResponseData answer) {
         for (MetadataRequestTopic one : asked) {
             if (one.topicId().equals(Uuid.ZERO_UUID)) {
                 continue;
@@ -169,23 +204,21 @@ final class MetadataHandler {
             answer.topics()
                     .add(image.topic(one.topicId())
                             .map(topic -> checkDescribe(access, topic.name())
-                                    ? known(topic)
+                                    ? known(topic, view)
                                     : unknown(null, topic.id(), Errors.TOPIC_AUTHORIZATION_FAILED))
                             .orElseGet(() -> unknown(null, one.topicId(), Errors.UNKNOWN_TOPIC_ID)));
         }
     }
 
     private void create(String name) {
-        if (OwnTopics.contains(name) || options.defaultReplicationFactor() > 1) {
+        if (OwnTopics.contains(name)) {
             return;
         }
         cluster.createTopic(
                         name,
-                        Uuid.ZERO_UUID,
-                        Collections.nCopies(options.numPartitions(), 0),
+                        options.numPartitions(),
                         Map.of(),
-                        null,
-                        Uuid.ZERO_UUID)
+                        Placement.automatic(options.defaultReplicationFactor()))
                 .whenComplete((image, failure) -> {
                     if (failure == null) {
                         LOG.atInfo().addKeyValue("topic", name).log("created a topic that a client asked for");
@@ -198,23 +231,22 @@ final class MetadataHandler {
                 });
     }
 
-    private MetadataResponseTopic known(TopicImage topic) {
+    private static MetadataResponseTopic known(TopicImage topic, ClientView view) {
         MetadataResponseTopic answer = new MetadataResponseTopic()
                 .setName(topic.name())
                 .setTopicId(topic.id())
                 .setIsInternal(OwnTopics.contains(topic.name()));
-        List<Integer> here = List.of(cluster.nodeId());
         for (int p = 0; p < topic.partitions(); p++) {
-            boolean online = led.test(topic.name(), p);
+            ClientView.Replicas replicas = view.replicas(topic, p);
             answer.partitions()
                     .add(new MetadataResponsePartition()
-                            .setErrorCode((online ? Errors.NONE : Errors.LEADER_NOT_AVAILABLE).code())
+                            .setErrorCode(replicas.error().code())
                             .setPartitionIndex(p)
-                            .setLeaderId(online ? cluster.nodeId() : NO_LEADER)
-                            .setLeaderEpoch(topic.leaderEpochs().get(p))
-                            .setReplicaNodes(here)
-                            .setIsrNodes(here)
-                            .setOfflineReplicas(online ? List.of() : here));
+                            .setLeaderId(replicas.leader())
+                            .setLeaderEpoch(topic.partition(p).leaderEpoch())
+                            .setReplicaNodes(replicas.all())
+                            .setIsrNodes(replicas.isr())
+                            .setOfflineReplicas(replicas.offline()));
         }
         return answer;
     }
@@ -240,15 +272,18 @@ final class MetadataHandler {
                                             + "but we wanted an endpoint of type CONTROLLER"
                                     : "Unsupported endpoint type " + body.endpointType()));
         }
-        HostPort here = options.advertised().apply(session.listener());
-        answer.setEndpointType(BROKERS)
-                .setClusterId(cluster.image().clusterId())
-                .setControllerId(cluster.nodeId());
-        answer.brokers()
-                .add(new DescribeClusterBroker()
-                        .setBrokerId(cluster.nodeId())
-                        .setHost(here.host())
-                        .setPort(here.port()));
+        ClusterImage image = cluster.image();
+        ClientView view = view(image, session);
+        answer.setEndpointType(BROKERS).setClusterId(image.clusterId()).setControllerId(view.controllerId());
+        for (ClientView.Node node : body.includeFencedBrokers() ? view.all() : view.active()) {
+            answer.brokers()
+                    .add(new DescribeClusterBroker()
+                            .setBrokerId(node.id())
+                            .setHost(node.address().host())
+                            .setPort(node.address().port())
+                            .setRack(node.rack())
+                            .setIsFenced(node.fenced()));
+        }
         if (body.includeClusterAuthorizedOperations()) {
             answer.setClusterAuthorizedOperations(clusterOperations(session.access()));
         }
@@ -277,6 +312,7 @@ final class MetadataHandler {
         }
         String fromTopic = body.cursor() == null ? "" : body.cursor().topicName();
         int fromPartition = body.cursor() == null ? 0 : body.cursor().partitionIndex();
+        ClientView view = view(image, session);
         int room = Math.max(1, Math.min(PARTITIONS_PER_ANSWER_MAX, body.responsePartitionLimit()));
         for (String name : names.tailSet(fromTopic)) {
             if (room == 0) {
@@ -306,7 +342,8 @@ final class MetadataHandler {
             int first = name.equals(fromTopic) ? fromPartition : 0;
             int end = Math.min(topic.partitions(), first + room);
             answer.topics()
-                    .add(described(topic, first, end).setTopicAuthorizedOperations(topicOperations(access, name)));
+                    .add(described(topic, view, first, end)
+                            .setTopicAuthorizedOperations(topicOperations(access, name)));
             room -= Math.max(0, end - first);
             if (end < topic.partitions()) {
                 answer.setNextCursor(new DescribeTopicPartitionsResponseData.Cursor()
@@ -326,25 +363,25 @@ final class MetadataHandler {
         return !asked || body.cursor().partitionIndex() < 0;
     }
 
-    private DescribeTopicPartitionsResponseTopic described(TopicImage topic, int first, int end) {
-        List<Integer> here = List.of(cluster.nodeId());
+    private static DescribeTopicPartitionsResponseTopic described(
+            TopicImage topic, ClientView view, int first, int end) {
         DescribeTopicPartitionsResponseTopic answer = new DescribeTopicPartitionsResponseTopic()
                 .setName(topic.name())
                 .setTopicId(topic.id())
                 .setIsInternal(OwnTopics.contains(topic.name()));
         for (int p = first; p < end; p++) {
-            boolean online = led.test(topic.name(), p);
+            ClientView.Replicas replicas = view.replicas(topic, p);
             answer.partitions()
                     .add(new DescribeTopicPartitionsResponsePartition()
-                            .setErrorCode((online ? Errors.NONE : Errors.LEADER_NOT_AVAILABLE).code())
-                            .setOfflineReplicas(online ? List.of() : here)
+                            .setErrorCode(replicas.error().code())
+                            .setOfflineReplicas(replicas.offline())
                             .setPartitionIndex(p)
-                            .setLeaderId(online ? cluster.nodeId() : NO_LEADER)
-                            .setLeaderEpoch(topic.leaderEpochs().get(p))
-                            .setReplicaNodes(here)
-                            .setIsrNodes(here)
-                            .setEligibleLeaderReplicas(List.of())
-                            .setLastKnownElr(List.of()));
+                            .setLeaderId(replicas.leader())
+                            .setLeaderEpoch(topic.partition(p).leaderEpoch())
+                            .setReplicaNodes(replicas.all())
+                            .setIsrNodes(replicas.isr())
+                            .setEligibleLeaderReplicas(topic.partition(p).elr())
+                            .setLastKnownElr(topic.partition(p).lastKnownElr()));
         }
         return answer;
     }

@@ -3,6 +3,7 @@ package io.kagami.broker.api.admin;
 import io.kagami.broker.api.MetadataErrors;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.PartitionRoom;
+import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.config.TopicDefaults;
 import io.kagami.broker.coordinator.CoordinatorTopic;
@@ -14,7 +15,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Request;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -39,14 +40,12 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * CreateTopics 2-7 and DeleteTopics 1-6 with Kafka 4.4.0's error codes. A partition has one copy, so a replication factor above 1 is
- * refused with INVALID_REPLICATION_FACTOR as a Kafka of one broker does. A topic of an active mirror is not deleted; the other topics of
- * the request are. The topics of the coordinators may be made by clients: what the request leaves open is as the broker makes them. The
- * request's time-out is not used: a change is durable or refused within milliseconds.
+ * CreateTopics 2-7 and DeleteTopics 1-6 with Kafka 4.4.0's error codes. A topic of an active mirror is not deleted; the other topics of
+ * the request are. Clients may create the topics of the coordinators, with the broker's own settings as defaults. The request's timeout is
+ * not used: the response comes when this broker has applied the change, or when the proposal has failed.
  */
 final class TopicHandler {
     private static final short DEFAULT = -1;
-    private static final short BROKERS = 1;
 
     private final Cluster cluster;
     private final MetadataOptions options;
@@ -74,9 +73,11 @@ final class TopicHandler {
         for (CreatableTopic topic : body.topics()) {
             int count = duplicates.contains(topic.name()) ? 0 : Math.max(0, partitions(topic));
             partitions += count;
-            added += image.topics().containsKey(topic.name()) ? 0 : count;
+            added += image.topics().containsKey(topic.name())
+                    ? 0
+                    : PartitionRoom.share(image, cluster.nodeId(), count, placement(topic));
         }
-        Optional<Refusal> noRoom = PartitionRoom.forClient(image, added);
+        Optional<Refusal> noRoom = PartitionRoom.forClient(image, cluster.nodeId(), added);
 
         List<CompletableFuture<CreatableTopicResult>> results = new ArrayList<>();
         for (CreatableTopic topic : body.topics()) {
@@ -110,19 +111,17 @@ final class TopicHandler {
                 .or(() -> badConfigs(topic, configs))
                 .or(() -> counts(topic))
                 .or(() -> OwnTopics.refusal(name, configs))
-                .or(() -> tooManyReplicas(topic))
+                .or(() -> topic.assignments().isEmpty() ? rules().checkFactor(factor(topic)) : Optional.empty())
                 .or(() -> noRoom);
         if (refusal.isPresent()) {
             return CompletableFuture.completedFuture(failed(name, refusal.get()));
         }
-        int partitions = partitions(topic);
         if (validateOnly) {
-            return CompletableFuture.completedFuture(created(name, Uuid.ZERO_UUID, partitions, configs));
+            return CompletableFuture.completedFuture(created(topic, Uuid.ZERO_UUID, configs));
         }
-        return cluster.createTopic(
-                        name, Uuid.ZERO_UUID, Collections.nCopies(partitions, 0), configs, null, Uuid.ZERO_UUID)
+        return cluster.createTopic(name, partitions(topic), configs, placement(topic))
                 .handle((image, failure) -> failure == null
-                        ? created(name, idOf(image, name), partitions, configs)
+                        ? created(topic, idOf(image, name), configs)
                         : failed(name, MetadataErrors.refusalIn(failure)))
                 .toCompletableFuture();
     }
@@ -140,6 +139,26 @@ final class TopicHandler {
                 : topic.numPartitions();
     }
 
+    private int factor(CreatableTopic topic) {
+        if (!topic.assignments().isEmpty()) {
+            return topic.assignments().iterator().next().brokerIds().size();
+        }
+        return topic.replicationFactor() == DEFAULT ? options.defaultReplicationFactor() : topic.replicationFactor();
+    }
+
+    private Placement placement(CreatableTopic topic) {
+        return topic.assignments().isEmpty()
+                ? Placement.automatic(factor(topic))
+                : Placement.manual(topic.assignments().stream()
+                        .sorted(Comparator.comparingInt(CreatableReplicaAssignment::partitionIndex))
+                        .map(CreatableReplicaAssignment::brokerIds)
+                        .toList());
+    }
+
+    private PlacementRules rules() {
+        return new PlacementRules(cluster.image().brokers(), cluster.nodeId());
+    }
+
     private static Uuid idOf(ClusterImage image, String name) {
         return image.topics().get(name).id();
     }
@@ -151,32 +170,13 @@ final class TopicHandler {
         if (!topic.assignments().isEmpty()) {
             return assignment(topic);
         }
-        short factor =
-                topic.replicationFactor() == DEFAULT ? options.defaultReplicationFactor() : topic.replicationFactor();
-        if (factor <= 0) {
+        if (factor(topic) <= 0) {
             return refuse(
                     Errors.INVALID_REPLICATION_FACTOR,
                     "Replication factor must be larger than 0, or -1 to use the default value.");
         }
         if (topic.numPartitions() == 0 || topic.numPartitions() < DEFAULT) {
             return refuse(Errors.INVALID_PARTITIONS, "Number of partitions was set to an invalid non-positive value.");
-        }
-        return Optional.empty();
-    }
-
-    /** Asked last, as Kafka does: it is the placement that fails. */
-    private Optional<Refusal> tooManyReplicas(CreatableTopic topic) {
-        short factor =
-                topic.replicationFactor() == DEFAULT && topic.assignments().isEmpty()
-                        ? options.defaultReplicationFactor()
-                        : topic.replicationFactor();
-        if (factor > BROKERS) {
-            return refuse(
-                    Errors.INVALID_REPLICATION_FACTOR,
-                    "Unable to replicate the partition " + factor + " time(s): The target replication factor of "
-                            + factor + " cannot be reached because only " + BROKERS
-                            + " broker(s) are registered or some"
-                            + " brokers have all their log directories cordoned.");
         }
         return Optional.empty();
     }
@@ -199,9 +199,9 @@ final class TopicHandler {
                         Errors.INVALID_REPLICA_ASSIGNMENT,
                         "Found multiple manual partition assignments for partition " + one.partitionIndex());
             }
-            Refusal problem = assignment(one.brokerIds(), cluster.nodeId());
-            if (problem != null) {
-                return Optional.of(problem);
+            Optional<Refusal> problem = rules().checkNew(one.partitionIndex(), one.brokerIds(), factor(topic));
+            if (problem.isPresent()) {
+                return problem;
             }
         }
         for (int p = 0; p < partitions.size(); p++) {
@@ -212,28 +212,6 @@ final class TopicHandler {
             }
         }
         return Optional.empty();
-    }
-
-    /** Null, or why a partition can't have these replicas. */
-    static Refusal assignment(List<Integer> brokerIds, int nodeId) {
-        String unfit = unfit(brokerIds, nodeId);
-        return unfit == null
-                ? null
-                : new Refusal(
-                        Errors.INVALID_REPLICA_ASSIGNMENT.code(), "The manual partition assignment includes " + unfit);
-    }
-
-    private static String unfit(List<Integer> brokerIds, int nodeId) {
-        Set<Integer> brokers = new HashSet<>();
-        for (int broker : brokerIds) {
-            if (broker != nodeId) {
-                return "broker " + broker + ", but no such broker is registered.";
-            }
-            if (!brokers.add(broker)) {
-                return "the broker " + broker + " more than once.";
-            }
-        }
-        return brokerIds.isEmpty() ? "an empty replica list." : null;
     }
 
     private static Optional<Refusal> badConfigs(CreatableTopic topic, Map<String, String> configs) {
@@ -248,7 +226,7 @@ final class TopicHandler {
         return TopicConfigs.problem(configs).map(problem -> new Refusal(Errors.INVALID_CONFIG.code(), problem));
     }
 
-    private CreatableTopicResult created(String name, Uuid id, int partitions, Map<String, String> configs) {
+    private CreatableTopicResult created(CreatableTopic topic, Uuid id, Map<String, String> configs) {
         TopicDefaults defaults = TopicDefaults.of(cluster, options);
         List<CreatableTopicConfigs> shown = TopicConfigs.names(configs).stream()
                 .map(key -> new CreatableTopicConfigs()
@@ -259,11 +237,11 @@ final class TopicHandler {
                         .setIsSensitive(false))
                 .toList();
         return new CreatableTopicResult()
-                .setName(name)
+                .setName(topic.name())
                 .setTopicId(id)
                 .setErrorMessage(null)
-                .setNumPartitions(partitions)
-                .setReplicationFactor(BROKERS)
+                .setNumPartitions(partitions(topic))
+                .setReplicationFactor((short) factor(topic))
                 .setConfigs(shown);
     }
 

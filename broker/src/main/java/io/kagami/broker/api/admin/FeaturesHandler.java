@@ -5,8 +5,6 @@ import io.kagami.protocol.ApiVersionsAnswer;
 import io.kagami.protocol.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.kafka.common.message.UnregisterBrokerRequestData;
-import org.apache.kafka.common.message.UnregisterBrokerResponseData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData.FeatureUpdateKey;
 import org.apache.kafka.common.message.UpdateFeaturesResponseData;
@@ -14,11 +12,8 @@ import org.apache.kafka.common.message.UpdateFeaturesResponseData.UpdatableFeatu
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/**
- * UpdateFeatures 0-2 and UnregisterBroker 0, about what cannot change here: the levels of the features (KIP-584) and the one broker. What is so
- * already may be asked for, as from Apache Kafka; everything else is refused with its error and the reason.
- */
-final class FixedClusterHandler {
+/** UpdateFeatures 0-2 (KIP-584). The levels of the features are fixed: a request for the current level succeeds, and any other is refused. */
+final class FeaturesHandler {
     private static final short NO_RESULTS_FROM = 2;
 
     private static final byte UPGRADE = 1;
@@ -26,7 +21,7 @@ final class FixedClusterHandler {
 
     private final int nodeId;
 
-    FixedClusterHandler(int nodeId) {
+    FeaturesHandler(int nodeId) {
         this.nodeId = nodeId;
     }
 
@@ -69,17 +64,5 @@ final class FixedClusterHandler {
         return update.maxVersionLevel() == level
                 ? null
                 : "Local controller " + nodeId + " only supports version " + level + ", which is fixed here.";
-    }
-
-    CompletionStage<ApiMessage> unregisterBroker(Request request, Session session) {
-        int id = ((UnregisterBrokerRequestData) request.body()).brokerId();
-        UnregisterBrokerResponseData reply = new UnregisterBrokerResponseData();
-        return CompletableFuture.completedFuture(
-                id == nodeId
-                        ? reply.setErrorCode(Errors.INVALID_REQUEST.code())
-                                .setErrorMessage("Broker ID " + id + " is the only broker of this cluster and runs, "
-                                        + "so it stays registered")
-                        : reply.setErrorCode(Errors.BROKER_ID_NOT_REGISTERED.code())
-                                .setErrorMessage("Broker ID " + id + " is not currently registered"));
     }
 }

@@ -7,22 +7,18 @@ import io.kagami.protocol.Request;
 import io.netty.buffer.Unpooled;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.message.RequestHeaderData;
-import org.apache.kafka.common.message.UnregisterBrokerRequestData;
-import org.apache.kafka.common.message.UnregisterBrokerResponseData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData.FeatureUpdateKey;
 import org.apache.kafka.common.message.UpdateFeaturesResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.Errors;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What is refused here and not by Apache Kafka; the rest is compared with it in {@code diff/metadata.txt}. */
-class FixedClusterHandlerTest {
+class FeaturesHandlerTest {
     private static final int SAFE_DOWNGRADE = 2;
 
-    private final FixedClusterHandler handler = new FixedClusterHandler(1);
+    private final FeaturesHandler handler = new FeaturesHandler(1);
 
     private static Request request(ApiMessage body, int version) {
         return new Request(
@@ -59,14 +55,5 @@ class FixedClusterHandlerTest {
             assertThat(answer.errorMessage())
                     .endsWith("Invalid update version " + level + " for feature " + feature + ". " + reason);
         }
-    }
-
-    @Test
-    void theOnlyBrokerStaysRegistered() {
-        UnregisterBrokerResponseData answer = (UnregisterBrokerResponseData)
-                now(handler.unregisterBroker(request(new UnregisterBrokerRequestData().setBrokerId(1), 0), null));
-        assertThat(answer.errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
-        assertThat(answer.errorMessage())
-                .isEqualTo("Broker ID 1 is the only broker of this cluster and runs, so it stays registered");
     }
 }
