@@ -49,6 +49,7 @@ import io.kagami.broker.net.SocketServer;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.peer.Peers;
 import io.kagami.broker.quota.ClientQuotas;
 import io.kagami.broker.time.AwakeTime;
 import io.kagami.broker.time.Clocks;
@@ -297,8 +298,9 @@ public final class Broker implements AutoCloseable {
                 () -> Instant.ofEpochMilli(clocks.awakeMs()));
         cluster.listen(fetch::follow);
         OffsetsHandler offsets = new OffsetsHandler(partitions, inflatedBytesMax);
-        GroupApis groups =
-                begun("coordinators", GroupApis.start(cluster, partitions, groupOptions(), txnOptions(), clocks));
+        Peers peers = GroupApis.NO_PEERS;
+        GroupApis groups = begun(
+                "coordinators", GroupApis.start(cluster, partitions, peers, groupOptions(), txnOptions(), clocks));
         coordinators = groups;
         LogDirsHandler directories = new LogDirsHandler(logs, partitions, moves::look);
         List<Map<Short, Handler>> families = new ArrayList<>();
@@ -346,7 +348,7 @@ public final class Broker implements AutoCloseable {
         partitions.phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
         groups.openTransactions();
-        families.add(mirrors.handlers(admission));
+        families.add(mirrors.handlers(admission, peers));
         families.add(MetadataApis.handlers(
                 cluster,
                 new MetadataOptions(

@@ -29,6 +29,11 @@ public final class CoordinatorResponses {
         throw new CompletionException(cause);
     }
 
+    /** A shard moved away while this broker's shards were listed. Clients do not retry a listing after NOT_COORDINATOR. */
+    public static Errors forListing(Errors error) {
+        return error == Errors.NOT_COORDINATOR ? Errors.COORDINATOR_LOAD_IN_PROGRESS : error;
+    }
+
     /** All results in the order of the parts. */
     public static <T> CompletableFuture<List<T>> join(List<CompletableFuture<T>> parts) {
         return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))

@@ -2,8 +2,14 @@ package io.kagami.broker.coordinator;
 
 import java.util.Map;
 
-/** How the topic of a coordinator is made where nobody says otherwise. */
-public record CoordinatorTopic(int partitions, Map<String, String> configs) {
+/**
+ * How the topic of a coordinator is made where nobody says otherwise.
+ *
+ * @param replicationFactor the target; a cluster with fewer brokers starts with fewer replicas
+ */
+public record CoordinatorTopic(int partitions, int replicationFactor, Map<String, String> configs) {
+    static final int DEFAULT_REPLICATION_FACTOR = 3;
+
     public CoordinatorTopic {
         configs = Map.copyOf(configs);
     }

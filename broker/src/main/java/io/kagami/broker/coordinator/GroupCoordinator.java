@@ -3,7 +3,6 @@ package io.kagami.broker.coordinator;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.OwnTopics;
-import io.kagami.broker.core.cluster.RetiredTopic;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.ConsumerLimits;
 import io.kagami.broker.core.group.GroupLimits;
@@ -12,13 +11,11 @@ import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.time.Clocks;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /**
- * The shards of all partitions of {@code __consumer_offsets}: made when the topic is there, found by group id. Thread-safe, nothing
+ * The shards of the partitions of {@code __consumer_offsets} that this broker leads, found by group id. Thread-safe, nothing
  * blocks. Closing it ends its timer thread; do so before the partitions close.
  */
 public final class GroupCoordinator implements AutoCloseable {
@@ -35,7 +32,6 @@ public final class GroupCoordinator implements AutoCloseable {
             GroupLimits limits,
             Supplier<ConsumerLimits> consumerLimits,
             Clocks clocks) {
-        Set<String> deletedBefore = deletedTopics(cluster.image());
         // The coordinator starts before the mirrors. If they have stored anything, no offset expires until they are up.
         long startMs = cluster.image().topics().keySet().stream().anyMatch(OwnTopics::reserved)
                 ? OffsetRetention.NOT_STARTED
@@ -46,7 +42,8 @@ public final class GroupCoordinator implements AutoCloseable {
                 partitions,
                 OffsetsTopic.NAME,
                 topic.asMade(),
-                partition -> new ShardHost(partition, limits, consumerLimits, cluster, clocks, timers, deletedBefore));
+                (partition, tenure) ->
+                        new ShardHost(partition, tenure, limits, consumerLimits, cluster, clocks, timers));
     }
 
     /**
@@ -66,6 +63,7 @@ public final class GroupCoordinator implements AutoCloseable {
         coordinator.timers.every(
                 expiryMs, () -> coordinator.shards.open().forEach(host -> host.expire(coordinator.retention)));
         cluster.listen(coordinator::onImage);
+        coordinator.shards.follow();
         coordinator.shards.openAll();
         return coordinator;
     }
@@ -86,17 +84,12 @@ public final class GroupCoordinator implements AutoCloseable {
             return;
         }
         for (TopicImage was : before.topics().values()) {
-            if (after.topic(was.id()).isEmpty() && !after.topics().containsKey(was.name())) {
+            // A node that catches up from a snapshot sees a deletion and a creation in one step.
+            TopicImage now = after.topics().get(was.name());
+            if (now == null || now.incarnation() != was.incarnation()) {
                 shards.open().forEach(host -> host.topicDeleted(was.name()));
             }
         }
-    }
-
-    private static Set<String> deletedTopics(ClusterImage image) {
-        return image.retired().values().stream()
-                .map(RetiredTopic::name)
-                .filter(name -> !image.topics().containsKey(name))
-                .collect(Collectors.toSet());
     }
 
     /** Makes sure that the topic exists; completes when its metadata is there. */
@@ -104,9 +97,9 @@ public final class GroupCoordinator implements AutoCloseable {
         return shards.ensure();
     }
 
-    /** Whether the shard of this group is on this broker. */
-    public boolean hosts(String groupId) {
-        return shards.hosts(groupId);
+    /** The broker that coordinates the group, or -1. */
+    public int leaderOf(String groupId) {
+        return shards.leaderOf(groupId);
     }
 
     /** @throws ShardUnavailable NOT_COORDINATOR when there is none, also before the topic was ever needed */
@@ -119,12 +112,12 @@ public final class GroupCoordinator implements AutoCloseable {
         return shards.partitionOf(groupId);
     }
 
-    /** Empty when the partition is not here (yet). */
+    /** Empty unless this broker leads the partition. */
     Optional<ShardHost> host(int partition) {
         return shards.host(partition);
     }
 
-    /** The hosts of all partitions that are here. */
+    /** The hosts of all partitions that this broker leads. */
     public List<ShardHost> all() {
         return shards.all();
     }

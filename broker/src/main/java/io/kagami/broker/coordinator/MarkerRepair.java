@@ -4,6 +4,7 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.txn.LostMarkers;
 import io.kagami.broker.core.txn.LostMarkers.Open;
+import io.kagami.broker.core.txn.Txn;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.Partitions;
@@ -19,23 +20,28 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
  * Writes markers again that a crash took from the end of a partition, after the coordinator had noted that all were written. Every shard of
- * {@code __transaction_state} is asked once, when it is loaded; when all could be read, what none of them can explain is named in the log. Thread-safe.
+ * {@code __transaction_state} is asked once, when it is loaded; when all could be read, what none of them can explain is named in the log.
+ * It needs all logs and no concurrent writers, so it runs only on a single node. Thread-safe.
  */
 final class MarkerRepair {
     private static final Logger LOG = LoggerFactory.getLogger(MarkerRepair.class);
 
+    private final Cluster cluster;
     private final TxnMarkers markers;
     private final List<Open> found;
     private final Set<Open> unexplained = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> claimed = ConcurrentHashMap.newKeySet();
     private final AtomicInteger shardsLeft;
 
-    private MarkerRepair(TxnMarkers markers, List<Open> found, int shards) {
+    private MarkerRepair(Cluster cluster, TxnMarkers markers, List<Open> found, int shards) {
+        this.cluster = cluster;
         this.markers = markers;
         this.found = List.copyOf(found);
         this.unexplained.addAll(found);
@@ -47,6 +53,9 @@ final class MarkerRepair {
      * crash, and a partition offline until then. Nobody may write yet.
      */
     static MarkerRepair find(Cluster cluster, Partitions partitions, TxnMarkers markers) {
+        if (!cluster.image().brokers().singleNode()) {
+            return new MarkerRepair(cluster, markers, List.of(), 0);
+        }
         List<CompletableFuture<List<Open>>> asked = new ArrayList<>();
         for (Partition each : partitions.all()) {
             if (each.mode() == Mode.WRITABLE && hasOpen(each.view())) {
@@ -60,7 +69,7 @@ final class MarkerRepair {
                 .flatMap(List::stream)
                 .toList();
         TopicImage topic = cluster.image().topics().get(TxnTopic.NAME);
-        MarkerRepair repair = new MarkerRepair(markers, found, topic == null ? 0 : topic.partitions());
+        MarkerRepair repair = new MarkerRepair(cluster, markers, found, topic == null ? 0 : topic.partitions());
         if (topic == null) {
             repair.nameUnexplained();
         }
@@ -80,8 +89,13 @@ final class MarkerRepair {
     }
 
     /** For a shard that is about to be loaded; null when it need not look at anything. */
-    LostMarkers begin() {
-        return found.isEmpty() ? null : new LostMarkers(found);
+    LostMarkers begin(int shard) {
+        return found.isEmpty() || claimed.contains(shard) ? null : new LostMarkers(found);
+    }
+
+    /** Whether the loaded shard may repair: only once, because what was open at startup is out of date after it has served producers. */
+    boolean claim(int shard) {
+        return claimed.add(shard) && cluster.image().brokers().singleNode();
     }
 
     /** Completes when the markers are written, or cannot be. To be called once for each shard. */
@@ -98,9 +112,10 @@ final class MarkerRepair {
     }
 
     private CompletableFuture<Void> write(Open open, LostMarkers.End end, int coordinatorEpoch) {
-        return markers.writeAgain(end, open.at(), coordinatorEpoch)
-                .exceptionally(ending -> ending)
-                .<Void>thenApply(failure -> {
+        Marker marker = new Marker(end.producerId(), end.epoch(), end.commit(), coordinatorEpoch, Txn.EPOCH_BUMPS);
+        return markers.writeAgain(marker, open.at())
+                .<Void>handle((error, stopping) -> {
+                    Object failure = stopping != null ? stopping : error == Errors.NONE ? null : error;
                     if (failure == null) {
                         unexplained.remove(open);
                     }

@@ -7,8 +7,9 @@ import java.util.Map;
  *
  * @param partitions offsets.topic.num.partitions
  * @param segmentBytes offsets.topic.segment.bytes
+ * @param replicationFactor offsets.topic.replication.factor
  */
-public record OffsetsTopic(int partitions, int segmentBytes) {
+public record OffsetsTopic(int partitions, int segmentBytes, int replicationFactor) {
     public static final String NAME = "__consumer_offsets";
 
     public OffsetsTopic {
@@ -22,9 +23,14 @@ public record OffsetsTopic(int partitions, int segmentBytes) {
         }
     }
 
+    public OffsetsTopic(int partitions, int segmentBytes) {
+        this(partitions, segmentBytes, CoordinatorTopic.DEFAULT_REPLICATION_FACTOR);
+    }
+
     public CoordinatorTopic asMade() {
         return new CoordinatorTopic(
                 partitions,
+                replicationFactor,
                 Map.of(
                         "cleanup.policy", "compact",
                         "segment.bytes", Integer.toString(segmentBytes),

@@ -1,6 +1,8 @@
 package io.kagami.broker.coordinator;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.RetiredTopic;
 import io.kagami.broker.core.group.ConsumerLimits;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.core.group.GroupRecord;
@@ -15,15 +17,18 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
+import io.kagami.protocol.records.RecordHeader;
 import io.kagami.protocol.records.RecordView;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -43,24 +48,20 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
     private final Cluster cluster;
     /** Deleted topics whose offsets must go before anything else is decided: one that gets the name later must not meet them. */
     private final Set<String> gone = new HashSet<>();
-    /** As {@link #gone}, until they have been looked for once. */
-    private Set<String> deletedBefore;
     /** Of these the offsets are being removed. */
     private Set<String> forgotten = Set.of();
     /** Something has happened since the last try. */
     private boolean mayForget;
 
-    /** @param deletedBefore topics that were gone when the broker started: a crash may have come before their offsets were removed */
     ShardHost(
             Partition partition,
+            int tenure,
             GroupLimits limits,
             Supplier<ConsumerLimits> consumerLimits,
             Cluster cluster,
             Clocks clocks,
-            CoordinatorTimerLoop timers,
-            Set<String> deletedBefore) {
-        super(partition, clocks, timers);
-        this.deletedBefore = deletedBefore;
+            CoordinatorTimerLoop timers) {
+        super(partition, tenure, clocks, timers);
         this.limits = limits;
         this.consumerLimits = consumerLimits;
         this.cluster = cluster;
@@ -73,10 +74,17 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
 
     @Override
     ShardLoad load(GroupShard into) {
+        // A crash or a leader change may have come between a topic's deletion and that of its offsets.
+        ClusterImage image = cluster.image();
+        image.retired().values().stream()
+                .map(RetiredTopic::name)
+                .filter(name -> !image.topics().containsKey(name))
+                .forEach(gone::add);
         return new ShardLoad(partition()::view, new ShardLoad.Reader() {
             @Override
             public boolean replay(RecordView at, BatchView batch) {
-                Optional<GroupRecord> record = GroupRecords.decode(at.key(), at.value());
+                Optional<GroupRecord> record = GroupRecords.decode(at.key(), at.value())
+                        .map(decoded -> CommitStamp.unlessStale(decoded, at.headers(), image));
                 if (record.isPresent() && batch.transactional()) {
                     into.await(batch.producerId(), record.get(), at.offset());
                 } else {
@@ -99,8 +107,14 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
         if (producer != null) {
             batch.producer(producer.id(), producer.epoch(), -1).transactional();
         }
+        List<RecordHeader> stamp = CommitStamp.headers(cluster.image());
         for (GroupRecord record : outcome.records()) {
-            batch.append(nowMs, GroupRecords.key(record), GroupRecords.value(record));
+            byte[] value = GroupRecords.value(record);
+            if (!stamp.isEmpty() && value != null && record instanceof GroupRecord.Offset) {
+                batch.append(nowMs, ByteBuffer.wrap(GroupRecords.key(record)), ByteBuffer.wrap(value), stamp);
+            } else {
+                batch.append(nowMs, GroupRecords.key(record), value);
+            }
         }
         return batch.build();
     }
@@ -128,8 +142,10 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
     /** The topics, or the settings of groups or brokers, have changed. */
     void imageChanged() {
         post(() -> {
-            shard().onImage(cluster.image());
-            shard().onLimits(consumerLimits.get());
+            if (shard() != null) { // the tenure can end before the first load
+                shard().onImage(cluster.image());
+                shard().onLimits(consumerLimits.get());
+            }
         });
     }
 
@@ -150,13 +166,10 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
     /** Forgets deleted topics. What cannot be written is tried again with the next event. */
     @Override
     void first() {
-        boolean some = !gone.isEmpty() || !deletedBefore.isEmpty();
-        if (!free() || !some || !mayForget) {
+        if (!free() || gone.isEmpty() || !mayForget) {
             return;
         }
         mayForget = false;
-        gone.addAll(deletedBefore);
-        deletedBefore = Set.of();
         forgotten = Set.copyOf(gone);
         gone.clear();
         decide(() -> shard().onTopicsDeleted(forgotten, nowMs()));
@@ -203,7 +216,11 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
                     .addKeyValue("reason", moved.reason())
                     .log("Group state changed");
         }
-        if (outcome.writes() && !forgotten.isEmpty()) {
+    }
+
+    @Override
+    void written() {
+        if (!forgotten.isEmpty()) {
             forgotten = Set.of();
             force();
         }
@@ -213,7 +230,7 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
     void notWritten(Outcome outcome, Throwable why) {
         gone.addAll(forgotten);
         forgotten = Set.of();
-        LOG.atWarn()
+        LOG.atLevel(why instanceof NotEnoughReplicasException ? Level.DEBUG : Level.WARN)
                 .addKeyValue("partition", name())
                 .addKeyValue("group", Printable.logValue(outcome.groupId()))
                 .addKeyValue("records", outcome.records().size())

@@ -107,6 +107,10 @@ final class ShardLoad {
         }
     }
 
+    long endOffset() {
+        return endOffset;
+    }
+
     long records() {
         return records;
     }

@@ -18,16 +18,21 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a shard on the loop of its own partition: load, decide, append, replay, reply. Public methods may be called from any thread and
- * never block; the others run on the loop. While an append is under way further events wait here in order, so every decision sees what was
- * decided before. A shard that throws is thrown away and loaded again: what it held in memory alone may be half-changed.
+ * Runs a shard on the loop of its own partition, for one tenure of that partition's leadership: load, decide, append, replay, and reply once
+ * the records are committed. Public methods may be called from any thread and never block; the others run on the loop. While an append is under
+ * way further events wait here in order, so every decision sees what was decided before. They do not wait for replication; only their results do,
+ * in the {@link CommitQueue}. A shard that throws, or whose records are not committed in time, is discarded and loaded again.
  *
  * @param <S> the shard
  * @param <O> what its events lead to
@@ -40,6 +45,8 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
 
     /** Less is the correction of a clock, or a pause between two looks. */
     private static final long CLOCK_SET_MS = 1_000;
+
+    private static final long COMMIT_RETRY_MS = 100;
 
     private enum Phase {
         LOADING,
@@ -54,16 +61,19 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     }
 
     private final Partition partition;
+    private final int tenure;
     private final Clocks clocks;
     private final CoordinatorTimerLoop timers;
     private final AtomicInteger waitingCount = new AtomicInteger();
 
+    /** Written on the loop. */
+    private volatile Phase phase = Phase.LOADING;
+
     // all below: the partition's loop only
     private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
     private final Map<Long, CompletableFuture<Object>> asked = new HashMap<>();
-    private Phase phase = Phase.LOADING;
     private S shard;
-    private ShardLoad load;
+    private CommitQueue commits;
     private long lastToken;
     private int renewal;
     private boolean appending;
@@ -75,8 +85,9 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     /** Why the log could not be read, null when it could; read by any thread. */
     private volatile String trouble;
 
-    ShardRuntime(Partition partition, Clocks clocks, CoordinatorTimerLoop timers) {
+    ShardRuntime(Partition partition, int tenure, Clocks clocks, CoordinatorTimerLoop timers) {
         this.partition = partition;
+        this.tenure = tenure;
         this.clocks = clocks;
         this.aheadMs = clocks.wall().millis() - clocks.awakeMs();
         this.timers = timers;
@@ -98,7 +109,10 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     /** The shard is complete; {@code from} knows what was read. */
     abstract void loaded(ShardLoad from);
 
-    /** The outcome counts; its replies follow. */
+    /** The outcome's records are in the local log and in the shard, but may not be committed yet. */
+    void written() {}
+
+    /** The outcome is committed; its replies follow. */
     abstract void done(O outcome);
 
     /** Nothing of the outcome was written. */
@@ -109,6 +123,16 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
 
     /** All that is in memory alone is about to be forgotten. */
     void forgetting() {}
+
+    /** Whether another broker is known to have taken over, although the metadata does not show it yet. */
+    boolean fenced() {
+        return false;
+    }
+
+    /** Whether this is the shard of that partition's current tenure. Any thread. */
+    boolean serves(Partition current) {
+        return current == partition && partition.tenure() == tenure && phase != Phase.CLOSED;
+    }
 
     Partition partition() {
         return partition;
@@ -154,42 +178,47 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
 
     /** No answers after this; what waits fails with NOT_COORDINATOR. */
     void close() {
-        post(() -> {
-            phase = Phase.CLOSED;
-            failAsked(Errors.NOT_COORDINATOR, "the coordinator is closing");
-            disarm();
-        });
+        post(this::unload);
     }
 
-    /** Fails with {@link ShardUnavailable} when the shard is loading, busy or gone. */
+    private void unload() {
+        if (phase == Phase.CLOSED) {
+            return;
+        }
+        phase = Phase.CLOSED;
+        trouble = null;
+        forget(Errors.NOT_COORDINATOR, name() + " has moved or is closing");
+    }
+
+    /** Unloads the shard if its tenure has ended, which the metadata listener reports only later. */
+    private boolean leading() {
+        if (partition.tenure() != tenure) {
+            unload();
+        }
+        return phase != Phase.CLOSED;
+    }
+
+    private void forget(Errors error, String why) {
+        disarm();
+        if (commits != null) {
+            commits.abandon();
+        }
+        forgetting();
+        failAsked(error, why);
+    }
+
+    /** Fails with {@link ShardUnavailable} when the shard is loading, busy or gone. The change may then still take effect. */
     public <T> CompletionStage<T> change(Class<T> replyType, Event<S, O> event) {
-        return change(replyType, event, CompletableFuture::completedFuture);
+        return submit(token -> decide(() -> event.apply(shard, token, nowMs()))).thenApply(replyType::cast);
     }
 
-    /** As the other; {@code next} begins before any later event of the shard. */
-    <T, U> CompletionStage<U> change(Class<T> replyType, Event<S, O> event, Function<T, CompletionStage<U>> next) {
-        CompletableFuture<Object> reply = new CompletableFuture<>();
-        // first, so that it runs where the reply is given
-        CompletionStage<U> after = reply.thenApply(replyType::cast).thenCompose(next);
-        submit(reply, () -> {
-            long token = ++lastToken;
-            asked.put(token, reply);
-            decide(() -> event.apply(shard, token, nowMs()));
-        });
-        return after;
-    }
-
-    /** Shows the shard as it is; same failures as {@link #change}. */
+    /** Shows the shard as it is, once that state is committed; same failures as {@link #change}. */
     public <T> CompletionStage<T> read(Class<T> answerType, Function<S, T> question) {
-        CompletableFuture<Object> reply = new CompletableFuture<>();
-        submit(reply, () -> {
-            long token = ++lastToken;
-            asked.put(token, reply);
-            T answer = question.apply(shard);
-            asked.remove(token);
-            reply.complete(answer);
-        });
-        return reply.thenApply(answerType::cast);
+        return submit(token -> {
+                    T answer = question.apply(shard);
+                    commits.afterCommit(() -> take(token).complete(answer));
+                })
+                .thenApply(answerType::cast);
     }
 
     /** What this shard has written so far is on disk, whatever {@code flush.*} says. */
@@ -198,61 +227,67 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     }
 
     /**
-     * Appends a batch that no event of the shard led to, in turn with all that does; {@code then} runs on the loop when it is written. Fails as
-     * {@link #change}, or with what the partition says.
+     * Appends a batch that no event of the shard led to, in turn with all that does; {@code then} runs on the loop when it is written. Completes
+     * when it is committed. Fails as {@link #change}, or with what the partition says.
      */
     CompletionStage<Void> append(Function<Partition, CompletionStage<Appended>> write, Runnable then) {
-        CompletableFuture<Object> reply = new CompletableFuture<>();
-        submit(reply, () -> {
-            S before = shard;
-            appending = true;
-            write.apply(partition).whenComplete((appended, failure) -> {
-                appending = false;
-                if (failure != null) {
-                    reply.completeExceptionally(Causes.of(failure));
-                } else {
-                    if (phase == Phase.READY && shard == before) {
-                        guard(then);
+        return submit(token -> write(write, (appended, failure) -> {
+                    if (failure != null) {
+                        take(token).completeExceptionally(failure);
+                        return;
                     }
-                    reply.complete("");
-                }
-                drain();
-            });
-        });
-        return reply.thenApply(written -> null);
+                    then.run();
+                    commits.appended(appended.endOffset());
+                    commits.afterCommit(() -> take(token).complete(null));
+                }))
+                .thenApply(committed -> null);
     }
 
-    private void submit(CompletableFuture<Object> reply, Runnable work) {
+    /** @param work gets the token with which the result is to be completed */
+    private CompletableFuture<Object> submit(LongConsumer work) {
+        CompletableFuture<Object> reply = new CompletableFuture<>();
         if (waitingCount.incrementAndGet() > WAITING_MAX) {
             waitingCount.decrementAndGet();
-            reply.completeExceptionally(
-                    new ShardUnavailable(Errors.COORDINATOR_NOT_AVAILABLE, "too many requests wait for " + name()));
-            return;
+            reply.completeExceptionally(overloaded());
+            return reply;
         }
-        Runnable counted = () -> {
-            waitingCount.decrementAndGet();
-            if (partition.renewals() != renewal && phase != Phase.LOADING) {
-                beginLoad(); // the log may hold more, or less, than was replayed
-            }
-            switch (phase) {
-                case READY -> guard(work);
-                case LOADING ->
-                    reply.completeExceptionally(
-                            new ShardUnavailable(Errors.COORDINATOR_LOAD_IN_PROGRESS, name() + " is being loaded"));
-                case FAILED ->
-                    reply.completeExceptionally(new ShardUnavailable(Errors.COORDINATOR_NOT_AVAILABLE, trouble));
-                case CLOSED ->
-                    reply.completeExceptionally(
-                            new ShardUnavailable(Errors.NOT_COORDINATOR, name() + " has moved or is closing"));
-            }
-        };
         try {
-            partition.loop().execute(() -> later(counted));
+            partition.loop().execute(() -> later(() -> admit(reply, work)));
         } catch (RejectedExecutionException e) {
             waitingCount.decrementAndGet();
             reply.completeExceptionally(
                     new ShardUnavailable(Errors.COORDINATOR_NOT_AVAILABLE, "the loop of " + name() + " takes no more"));
         }
+        return reply;
+    }
+
+    private void admit(CompletableFuture<Object> reply, LongConsumer work) {
+        waitingCount.decrementAndGet();
+        if (leading() && partition.renewals() != renewal && phase != Phase.LOADING) {
+            beginLoad(); // the log may hold more, or less, than was replayed
+        }
+        ShardUnavailable refusal = refusal();
+        if (refusal != null) {
+            reply.completeExceptionally(refusal);
+            return;
+        }
+        long token = ++lastToken;
+        asked.put(token, reply);
+        guard(() -> work.accept(token));
+    }
+
+    /** Null if a request can be handled. */
+    private ShardUnavailable refusal() {
+        return switch (fenced() ? Phase.CLOSED : phase) {
+            case READY -> commits.size() < WAITING_MAX ? null : overloaded();
+            case LOADING -> new ShardUnavailable(Errors.COORDINATOR_LOAD_IN_PROGRESS, name() + " is being loaded");
+            case FAILED -> new ShardUnavailable(Errors.COORDINATOR_NOT_AVAILABLE, trouble);
+            case CLOSED -> new ShardUnavailable(Errors.NOT_COORDINATOR, name() + " has moved or is closing");
+        };
+    }
+
+    private ShardUnavailable overloaded() {
+        return new ShardUnavailable(Errors.COORDINATOR_NOT_AVAILABLE, "too many requests wait for " + name());
     }
 
     void post(Runnable task) {
@@ -340,17 +375,30 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     }
 
     private void carryOut(O outcome) {
-        if (!outcome.writes()) {
-            finish(outcome);
+        if (outcome.writes()) {
+            ByteBuffer batch = batch(outcome, clocks.wall().millis());
+            write(to -> to.append(batch), (appended, failure) -> afterAppend(outcome, appended, failure));
+        } else {
+            commits.afterCommit(() -> finish(outcome));
+        }
+    }
+
+    /** The only way to the log. {@code then} runs unless the shard is unloaded meanwhile; after a failure nothing was written. */
+    private void write(Function<Partition, CompletionStage<Appended>> append, BiConsumer<Appended, Throwable> then) {
+        if (!leading()) {
             return;
         }
-        ByteBuffer batch = batch(outcome, clocks.wall().millis());
+        if (partition.underMinIsr()) {
+            then.accept(null, new NotEnoughReplicasException(name() + " has fewer in-sync replicas than its minimum"));
+            return;
+        }
         S decidedBy = shard;
+        CompletionStage<Appended> written = append.apply(partition);
         appending = true;
-        partition.append(batch).whenComplete((appended, failure) -> {
+        written.whenComplete((appended, failure) -> {
             appending = false;
             if (phase == Phase.READY && shard == decidedBy) {
-                guard(() -> afterAppend(outcome, appended, failure));
+                guard(() -> then.accept(appended, Causes.of(failure)));
             }
             drain();
         });
@@ -359,12 +407,25 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     private void afterAppend(O outcome, Appended appended, Throwable failure) {
         if (failure == null) {
             shard.onWritten(outcome, appended.baseOffset());
-            finish(outcome);
+            written();
+            commits.appended(appended.endOffset());
+            commits.afterCommit(() -> finish(outcome));
             return;
         }
-        Throwable cause = Causes.of(failure);
-        notWritten(outcome, cause);
-        reply(shard.onRefused(outcome, Errors.forException(cause), nowMs()));
+        notWritten(outcome, failure);
+        O refusal = shard.onRefused(outcome, Errors.forException(failure), nowMs());
+        commits.afterCommit(() -> reply(refusal));
+    }
+
+    /** The records are in the log and may yet be committed, so the shard can neither keep nor undo them. */
+    private void onCommitFailed(Throwable why) {
+        if (leading()) {
+            LOG.atWarn()
+                    .addKeyValue("partition", name())
+                    .addKeyValue("reason", why.toString())
+                    .log("A coordinator's records were not committed; its shard is loaded again");
+            beginLoad();
+        }
     }
 
     private void finish(O outcome) {
@@ -374,12 +435,16 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
 
     private void reply(O outcome) {
         for (ShardOutcome.Reply reply : outcome.replies()) {
-            CompletableFuture<Object> future = asked.remove(reply.token());
-            if (future == null) {
-                throw new IllegalStateException("token " + reply.token() + " was answered twice");
-            }
-            future.complete(reply.body());
+            take(reply.token()).complete(reply.body());
         }
+    }
+
+    private CompletableFuture<Object> take(long token) {
+        CompletableFuture<Object> future = asked.remove(token);
+        if (future == null) {
+            throw new IllegalStateException("token " + token + " was answered twice");
+        }
+        return future;
     }
 
     private void failAsked(Errors error, String why) {
@@ -389,30 +454,32 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     }
 
     private void beginLoad() {
-        if (phase == Phase.CLOSED) {
+        if (!leading()) {
             return;
         }
-        disarm();
         phase = Phase.LOADING;
-        forgetting();
+        forget(Errors.COORDINATOR_NOT_AVAILABLE, name() + " is loaded again");
         renewal = partition.renewals();
         shard = fresh();
-        load = null;
+        commits = new CommitQueue(partition, tenure, task -> post(() -> guard(task)), this::onCommitFailed);
         trouble = null;
-        loadSome();
+        loadSome(null);
     }
 
-    /** One chunk at a time, so that the other partitions of the loop get their turn. */
-    private void loadSome() {
-        if (phase != Phase.LOADING) {
+    /**
+     * One chunk at a time, so that the other partitions of the loop get their turn.
+     *
+     * @param begun null for the first chunk
+     */
+    private void loadSome(ShardLoad begun) {
+        if (!leading()) {
             return;
         }
+        ShardLoad load;
         try {
-            if (load == null) {
-                load = load(shard);
-            }
+            load = begun == null ? load(shard) : begun;
             if (load.step()) {
-                post(this::loadSome);
+                post(() -> loadSome(load));
                 return;
             }
         } catch (RuntimeException e) {
@@ -424,20 +491,41 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
             drain();
             return;
         }
-        ShardLoad from = load;
-        load = null;
-        CompletableFuture<Void> mended = mended().toCompletableFuture();
-        if (mended.isDone()) {
-            ready(from);
+        awaitCommit(load);
+    }
+
+    /** The end of the log may be above the high watermark. Nothing is appended meanwhile, so a failed wait is simply repeated. */
+    private void awaitCommit(ShardLoad from) {
+        whileLoading(partition.committed(tenure, from.endOffset(), CommitQueue.TIMEOUT_MS), committed -> {
+            if (committed) {
+                whileLoading(mended(), ignored -> ready(from));
+                return;
+            }
+            try {
+                timers.in(COMMIT_RETRY_MS, () -> post(() -> awaitCommit(from)));
+            } catch (RejectedExecutionException e) {
+                unload(); // the broker stops
+            }
+        });
+    }
+
+    /** Tells on the loop whether the step succeeded, unless the tenure has ended by then. */
+    private void whileLoading(CompletionStage<Void> step, Consumer<Boolean> then) {
+        CompletableFuture<Boolean> succeeded =
+                step.handle((nothing, failure) -> failure == null).toCompletableFuture();
+        Runnable next = () -> {
+            if (leading()) {
+                then.accept(succeeded.join());
+            }
+        };
+        if (succeeded.isDone()) {
+            next.run();
         } else {
-            mended.whenComplete((nothing, failure) -> post(() -> ready(from)));
+            succeeded.thenRun(() -> post(next));
         }
     }
 
     private void ready(ShardLoad from) {
-        if (phase != Phase.LOADING) {
-            return;
-        }
         shard.onLoaded(nowMs());
         phase = Phase.READY;
         loaded(from);

@@ -2,12 +2,12 @@ package io.kagami.broker.coordinator;
 
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,31 +15,30 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The topic of a coordinator and the shards of its partitions: made when they are there, found by key. Thread-safe, nothing blocks. */
+/** The topic of a coordinator and the shards of the partitions that this broker leads, found by key. Thread-safe, nothing blocks. */
 final class ShardedTopic<H extends ShardRuntime<?, ?>> {
     private static final Logger LOG = LoggerFactory.getLogger(ShardedTopic.class);
+
+    /** Makes the shard for one tenure. */
+    interface Maker<H> {
+        H make(Partition partition, int tenure);
+    }
 
     private final Cluster cluster;
     private final Partitions partitions;
     private final String name;
     private final CoordinatorTopic wanted;
-    private final Function<Partition, H> maker;
+    private final Maker<H> maker;
     private final Map<Integer, H> hosts = new ConcurrentHashMap<>();
     private final AtomicReference<CompletableFuture<ClusterImage>> creating = new AtomicReference<>();
+    private volatile boolean closed;
 
     /** @param wanted when the topic is not there yet; one that is there is taken as it is */
-    ShardedTopic(
-            Cluster cluster,
-            Partitions partitions,
-            String name,
-            CoordinatorTopic wanted,
-            Function<Partition, H> maker) {
+    ShardedTopic(Cluster cluster, Partitions partitions, String name, CoordinatorTopic wanted, Maker<H> maker) {
         this.cluster = cluster;
         this.partitions = partitions;
         this.name = name;
@@ -58,13 +57,7 @@ final class ShardedTopic<H extends ShardRuntime<?, ?>> {
             return other.thenApply(image -> null);
         }
         LOG.atInfo().addKeyValue("partitions", wanted.partitions()).log("Creating the topic " + name);
-        cluster.createTopic(
-                        name,
-                        Uuid.ZERO_UUID,
-                        Collections.nCopies(wanted.partitions(), 0),
-                        wanted.configs(),
-                        null,
-                        Uuid.ZERO_UUID)
+        cluster.createInternalTopic(name, wanted.partitions(), wanted.configs(), wanted.replicationFactor())
                 .whenComplete((image, failure) -> {
                     creating.set(null);
                     if (failure == null || cluster.image().topics().containsKey(name)) {
@@ -79,17 +72,25 @@ final class ShardedTopic<H extends ShardRuntime<?, ?>> {
         return mine.thenApply(image -> null);
     }
 
-    /** Whether the shard of this key is on this broker. */
-    boolean hosts(String key) {
-        int partition = partitionOf(key);
-        return partition >= 0 && partitions.get(name, partition).isPresent();
+    /** The partition that holds this key; empty while there is no such topic. */
+    Optional<PartitionImage> partitionImage(String key) {
+        return Optional.ofNullable(cluster.image().topics().get(name))
+                .map(topic -> topic.partition(OffsetsTopic.partitionOf(key, topic.partitions())));
+    }
+
+    /** The broker that coordinates this key, or {@link PartitionImage#NO_LEADER}. */
+    int leaderOf(String key) {
+        return partitionImage(key)
+                .map(partition -> partition.ledBy(cluster.nodeId()) ? cluster.nodeId() : partition.leader())
+                .orElse(PartitionImage.NO_LEADER);
     }
 
     /** @throws ShardUnavailable NOT_COORDINATOR when there is none, also before the topic was ever needed */
     H hostOf(String key) {
         int partition = partitionOf(key);
         return (partition < 0 ? Optional.<H>empty() : host(partition))
-                .orElseThrow(() -> new ShardUnavailable(Errors.NOT_COORDINATOR, name + " is not there yet"));
+                .orElseThrow(() -> new ShardUnavailable(
+                        Errors.NOT_COORDINATOR, "this broker does not lead that partition of " + name));
     }
 
     /** -1 while there is no such topic. */
@@ -98,11 +99,15 @@ final class ShardedTopic<H extends ShardRuntime<?, ?>> {
         return count == 0 ? -1 : OffsetsTopic.partitionOf(key, count);
     }
 
+    /** Empty unless this broker leads the partition. Starts or unloads its shard if the leadership has changed. */
     Optional<H> host(int partition) {
-        return partitions.get(name, partition).map(this::host);
+        H known = hosts.get(partition);
+        Partition leader = partitions.get(name, partition).orElse(null);
+        boolean unchanged = known == null ? leader == null : known.serves(leader);
+        return Optional.ofNullable(unchanged ? known : hosts.compute(partition, this::replace));
     }
 
-    /** The hosts of all partitions that are here. */
+    /** The hosts of all partitions that this broker leads. */
     List<H> all() {
         List<H> list = new ArrayList<>();
         int count = count();
@@ -137,8 +142,18 @@ final class ShardedTopic<H extends ShardRuntime<?, ?>> {
         return open().stream().flatMap(host -> host.trouble().stream()).sorted().toList();
     }
 
+    /** From now on a shard loads when this broker becomes its leader, so that timers and markers resume without a request. */
+    void follow() {
+        cluster.listen((before, after) -> {
+            if (before.topics() != after.topics()) {
+                openAll();
+            }
+        });
+    }
+
     void openAll() {
         try {
+            hosts.keySet().forEach(this::host); // also of a topic that was deleted
             all();
         } catch (RuntimeException e) {
             // the periodic task must not end; requests meet the same trouble and show it to the client
@@ -151,22 +166,26 @@ final class ShardedTopic<H extends ShardRuntime<?, ?>> {
         return image == null ? 0 : image.partitions();
     }
 
-    /** A partition that was deleted and made again gets a new host. */
-    private H host(Partition partition) {
-        return hosts.compute(partition.partition(), (number, known) -> {
-            if (known != null && known.partition().topicId().equals(partition.topicId())) {
-                return known;
-            }
-            if (known != null) {
-                known.close();
-            }
-            H fresh = maker.apply(partition);
-            fresh.start();
-            return fresh;
-        });
+    /** Every tenure gets a new host, and so does a partition that was deleted and made again. */
+    private H replace(int number, H known) {
+        Partition leader = partitions.get(name, number).orElse(null);
+        if (known != null && known.serves(leader)) {
+            return known;
+        }
+        if (known != null) {
+            known.close();
+        }
+        int tenure = leader == null || closed ? Partition.NOT_LEADER : leader.tenure();
+        if (tenure == Partition.NOT_LEADER) {
+            return null;
+        }
+        H fresh = maker.make(leader, tenure);
+        fresh.start();
+        return fresh;
     }
 
     void close() {
+        closed = true;
         hosts.values().forEach(ShardRuntime::close);
     }
 }

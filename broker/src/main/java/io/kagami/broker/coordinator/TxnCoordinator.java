@@ -6,10 +6,10 @@ import io.kagami.broker.core.txn.TxnAnswer;
 import io.kagami.broker.core.txn.TxnLimits;
 import io.kagami.broker.core.txn.TxnShard.Producer;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.peer.Peers;
 import io.kagami.broker.time.Clocks;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -17,17 +17,17 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The transaction coordinator: the shards of {@code __transaction_state}, found by transactional id. Thread-safe, nothing blocks. Closing it
+ * The transaction coordinator: the shards of {@code __transaction_state} that this broker leads, found by transactional id. Thread-safe, nothing blocks. Closing it
  * ends its timer thread; do so before the group coordinator and the partitions close.
  */
 public final class TxnCoordinator implements AutoCloseable {
     private static final long LOOK_FOR_PARTITIONS_MS = 250;
     private static final long EXPIRY_MS = 3_600_000;
-    private static final short IMPLICIT = 2;
 
     private final CoordinatorTimerLoop timers = new CoordinatorTimerLoop("transaction-timer");
     private final ShardedTopic<TxnHost> shards;
-    private final TxnMarkers markers;
+    private final LocalMarkers localMarkers;
+    private final TxnVerifier verifier;
     private final Supplier<MarkerRepair> repair;
     /** Set before the first shard is made. */
     private volatile MarkerRepair found;
@@ -36,18 +36,23 @@ public final class TxnCoordinator implements AutoCloseable {
     public TxnCoordinator(
             Cluster cluster,
             Partitions partitions,
+            Peers peers,
             GroupCoordinator groups,
             TxnTopic topic,
             TxnLimits limits,
             Clocks clocks) {
-        this.markers = new TxnMarkers(cluster, partitions, groups, timers, clocks.wall());
+        CurrentImage currentImage = new CurrentImage(cluster);
+        VerificationGuards guards = new VerificationGuards();
+        this.localMarkers = new LocalMarkers(partitions, groups, guards, clocks.wall());
+        TxnMarkers markers = new TxnMarkers(cluster, currentImage, localMarkers, peers, timers);
         this.repair = () -> MarkerRepair.find(cluster, partitions, markers);
         this.shards = new ShardedTopic<>(
                 cluster,
                 partitions,
                 TxnTopic.NAME,
                 topic.asMade(),
-                partition -> new TxnHost(partition, limits, markers, found, clocks, timers));
+                (partition, tenure) -> new TxnHost(partition, tenure, limits, markers, found, clocks, timers));
+        this.verifier = new TxnVerifier(cluster, currentImage, partitions, shards, guards, peers);
     }
 
     /**
@@ -58,6 +63,7 @@ public final class TxnCoordinator implements AutoCloseable {
         found = repair.get();
         timers.every(LOOK_FOR_PARTITIONS_MS, shards::openAll);
         timers.every(EXPIRY_MS, () -> shards.open().forEach(TxnHost::expire));
+        shards.follow();
         shards.openAll();
     }
 
@@ -66,9 +72,9 @@ public final class TxnCoordinator implements AutoCloseable {
         return shards.ensure();
     }
 
-    /** Whether the shard of this id is on this broker. */
-    public boolean hosts(String transactionalId) {
-        return shards.hosts(transactionalId);
+    /** The broker that coordinates the id, or -1. */
+    public int leaderOf(String transactionalId) {
+        return shards.leaderOf(transactionalId);
     }
 
     /** Fails with {@link ShardUnavailable}, also when there is no shard. */
@@ -84,10 +90,8 @@ public final class TxnCoordinator implements AutoCloseable {
     public CompletionStage<TxnAnswer> end(String transactionalId, TxnHost.Event event) {
         try {
             TxnHost host = shards.hostOf(transactionalId);
-            return host.change(
-                    TxnAnswer.class,
-                    event,
-                    answer -> answer.ok()
+            return host.change(TxnAnswer.class, event)
+                    .thenCompose(answer -> answer.ok()
                             ? host.settled(transactionalId).thenApply(ended -> answer)
                             : CompletableFuture.completedFuture(answer));
         } catch (ShardUnavailable e) {
@@ -96,31 +100,14 @@ public final class TxnCoordinator implements AutoCloseable {
     }
 
     /**
-     * Runs {@code then} if the partition belongs to the producer's transaction, before that can end: a marker that is written later is behind what
-     * {@code then} appends. Fails with the exception of the error otherwise.
+     * Runs {@code then} on the partition's loop if the partition belongs to the producer's transaction, whose marker is then behind what {@code then}
+     * appends or submits to the group shard. Fails with the exception of the error otherwise. The coordinator may be on another broker.
      *
      * @param joins the partition becomes part of the transaction (KIP-890); false: it must be already
      */
     public <T> CompletionStage<T> within(
             Producer who, TopicPartition at, boolean joins, Supplier<CompletionStage<T>> then) {
-        if (shards.partitionOf(who.id()) < 0) {
-            // nobody ever began one here: a producer that came over from a mirror's source would wait for ever
-            return CompletableFuture.failedFuture(Errors.INVALID_PRODUCER_ID_MAPPING.exception());
-        }
-        TxnHost.Event ask = (shard, token, nowMs) ->
-                joins ? shard.onAdd(token, who, Set.of(at), IMPLICIT, nowMs) : shard.onVerify(token, who, at);
-        try {
-            return shards.hostOf(who.id())
-                    .change(
-                            TxnAnswer.class,
-                            ask,
-                            answer -> answer.ok()
-                                    ? then.get()
-                                    : CompletableFuture.failedFuture(
-                                            answer.error().exception()));
-        } catch (ShardUnavailable e) {
-            return CompletableFuture.failedFuture(e);
-        }
+        return verifier.within(who, at, joins, then);
     }
 
     /** What is known of an id; fails as {@link #change}. */
@@ -136,21 +123,14 @@ public final class TxnCoordinator implements AutoCloseable {
 
     private record Found(Optional<Txn> txn) {}
 
-    /** The hosts of all partitions that are here. */
+    /** The hosts of all partitions that this broker leads. */
     public List<TxnHost> all() {
         return shards.all();
     }
 
-    /** An operator ends a transaction in one partition. */
-    public CompletionStage<Errors> mark(
-            TopicPartition at,
-            long producerId,
-            short producerEpoch,
-            boolean commit,
-            int coordinatorEpoch,
-            short version) {
-        return markers.send(at, producerId, producerEpoch, commit, coordinatorEpoch, version)
-                .handle((written, failure) -> failure == null ? Errors.NONE : ShardUnavailable.errorOf(failure));
+    /** Another coordinator or an operator ends a transaction in a partition that this broker leads. Completes when the marker is committed. */
+    public CompletionStage<Errors> mark(Marker marker, TopicPartition at) {
+        return localMarkers.write(marker, at);
     }
 
     /** Of partitions of its topic that cannot be read, a sentence each. Any thread. */

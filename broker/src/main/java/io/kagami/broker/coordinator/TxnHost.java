@@ -23,6 +23,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,16 +52,18 @@ public final class TxnHost extends ShardRuntime<TxnShard, TxnOutcome> {
     /** Of transactions that the log forgot in a crash; written before anything else is decided. */
     private List<TxnRecord> forgotten = List.of();
 
-    private boolean mended;
+    /** Null until the shard is loaded for the first time. */
+    private CoordinatorTerm term;
 
     TxnHost(
             Partition partition,
+            int tenure,
             TxnLimits limits,
             TxnMarkers markers,
             MarkerRepair repair,
             Clocks clocks,
             CoordinatorTimerLoop timers) {
-        super(partition, clocks, timers);
+        super(partition, tenure, clocks, timers);
         this.limits = limits;
         this.markers = markers;
         this.repair = repair;
@@ -74,7 +77,7 @@ public final class TxnHost extends ShardRuntime<TxnShard, TxnOutcome> {
 
     @Override
     ShardLoad load(TxnShard into) {
-        lost = mended ? null : repair.begin();
+        lost = repair.begin(partition().partition());
         return new ShardLoad(partition()::view, new ShardLoad.Reader() {
             @Override
             public boolean replay(RecordView at, BatchView batch) {
@@ -96,8 +99,8 @@ public final class TxnHost extends ShardRuntime<TxnShard, TxnOutcome> {
     /** Once, before any producer may go on with the same epoch: what was open then is another transaction later. */
     @Override
     CompletionStage<Void> mended() {
-        mended = true;
-        if (lost == null) {
+        if (lost == null || !repair.claim(partition().partition())) {
+            lost = null;
             return super.mended();
         }
         LostMarkers.Verdict verdict = lost.verdict(shard(), nowMs());
@@ -116,7 +119,20 @@ public final class TxnHost extends ShardRuntime<TxnShard, TxnOutcome> {
     }
 
     @Override
+    void forgetting() {
+        if (term != null) {
+            term.end();
+        }
+    }
+
+    @Override
+    boolean fenced() {
+        return term != null && !term.ended() && term.fenced();
+    }
+
+    @Override
     void loaded(ShardLoad from) {
+        term = new CoordinatorTerm(partition().leaderEpoch(), () -> serves(partition()));
         LOG.atLevel(from.records() == 0 ? Level.DEBUG : Level.INFO)
                 .addKeyValue("partition", name())
                 .addKeyValue("transactionalIds", shard().all().size())
@@ -146,7 +162,7 @@ public final class TxnHost extends ShardRuntime<TxnShard, TxnOutcome> {
 
     @Override
     void notWritten(TxnOutcome outcome, Throwable why) {
-        LOG.atWarn()
+        LOG.atLevel(why instanceof NotEnoughReplicasException ? Level.DEBUG : Level.WARN)
                 .addKeyValue("partition", name())
                 .addKeyValue("records", outcome.records().size())
                 .addKeyValue("reason", why.toString())
@@ -157,24 +173,31 @@ public final class TxnHost extends ShardRuntime<TxnShard, TxnOutcome> {
     private void end(Txn txn) {
         CompletableFuture<Void> ended = new CompletableFuture<>();
         ending.put(txn.id(), ended);
-        markers.write(txn, partition().leaderEpoch()).whenComplete((written, failure) -> {
+        ended.thenRun(() -> ending.remove(txn.id(), ended));
+        CoordinatorTerm decidedIn = term;
+        markers.write(txn, decidedIn).whenComplete((written, failure) -> {
             if (failure == null) {
-                settle(txn, ended);
+                settle(txn, decidedIn, ended);
+            } else {
+                ended.complete(null);
             }
         });
     }
 
-    private void settle(Txn txn, CompletableFuture<Void> ended) {
-        Event known = (shard, token, nowMs) -> shard.onEnded(token, txn, nowMs);
+    /** Only within the term: after a reload the same producer epoch may be ending its next transaction, whose markers are not written yet. */
+    private void settle(Txn txn, CoordinatorTerm decidedIn, CompletableFuture<Void> ended) {
+        Event known = (shard, token, nowMs) -> decidedIn.ended()
+                ? new TxnOutcome(
+                        List.of(), List.of(new TxnOutcome.Reply(token, TxnAnswer.refused(Errors.NOT_COORDINATOR))))
+                : shard.onEnded(token, txn, nowMs);
         change(TxnAnswer.class, known).whenComplete((answer, failure) -> {
             Errors error = failure == null ? answer.error() : ShardUnavailable.errorOf(failure);
-            if (error == Errors.NONE || error == Errors.INVALID_TXN_STATE || error == Errors.NOT_COORDINATOR) {
-                ending.remove(txn.id(), ended);
+            if (error == Errors.NONE || error == Errors.INVALID_TXN_STATE || decidedIn.ended()) {
                 ended.complete(null);
                 return;
             }
             try {
-                timers.in(TRY_AGAIN_MS, () -> settle(txn, ended));
+                timers.in(TRY_AGAIN_MS, () -> settle(txn, decidedIn, ended));
             } catch (RejectedExecutionException e) {
                 ended.complete(null); // the broker ends; the next start goes on from the log
             }

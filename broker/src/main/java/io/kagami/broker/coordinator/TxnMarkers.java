@@ -1,155 +1,205 @@
 package io.kagami.broker.coordinator;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.txn.LostMarkers.End;
 import io.kagami.broker.core.txn.Txn;
 import io.kagami.broker.core.txn.TxnPhase;
-import io.kagami.broker.partition.Partition;
-import io.kagami.broker.partition.Partitions;
-import io.kagami.log.Appended;
-import io.kagami.protocol.Causes;
+import io.kagami.broker.peer.Peers;
 import io.kagami.protocol.Printable;
-import io.kagami.protocol.records.BatchBuilder;
-import java.nio.ByteBuffer;
-import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Function;
-import java.util.function.Predicate;
+import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.InvalidProducerEpochException;
-import org.apache.kafka.common.errors.InvalidRequestException;
-import org.apache.kafka.common.errors.TransactionCoordinatorFencedException;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
-/** Writes the markers that end a transaction, into every partition that has a part of it, for as long as it takes. Thread-safe. */
+/** Delivers the markers that end a transaction to the leaders of its partitions, and retries until each one is committed. Thread-safe. */
 final class TxnMarkers {
     private static final Logger LOG = LoggerFactory.getLogger(TxnMarkers.class);
     private static final long TRY_AGAIN_MS = 200;
 
     private final Cluster cluster;
-    private final Partitions partitions;
-    private final GroupCoordinator groups;
+    private final CurrentImage currentImage;
+    private final LocalMarkers local;
+    private final PeerBatcher<Marker> remote;
     private final CoordinatorTimerLoop timers;
-    private final InstantSource clock;
 
     TxnMarkers(
-            Cluster cluster,
-            Partitions partitions,
-            GroupCoordinator groups,
-            CoordinatorTimerLoop timers,
-            InstantSource clock) {
+            Cluster cluster, CurrentImage currentImage, LocalMarkers local, Peers peers, CoordinatorTimerLoop timers) {
         this.cluster = cluster;
-        this.partitions = partitions;
-        this.groups = groups;
+        this.currentImage = currentImage;
+        this.local = local;
+        this.remote = new PeerBatcher<>(peers, new WriteMarkersApi());
         this.timers = timers;
-        this.clock = clock;
     }
 
-    /** Completes when every partition has its marker, or needs none any more: it was deleted, or is mirrored. */
-    CompletionStage<Void> write(Txn ending, int coordinatorEpoch) {
-        End end = new End(ending.id(), ending.producerId(), ending.epoch(), ending.phase() == TxnPhase.PREPARE_COMMIT);
-        return CompletableFuture.allOf(ending.partitions().stream()
-                .map(at -> untilDone(end, at, coordinatorEpoch, ending.version(), why -> !isSettled(why, at)))
-                .toArray(CompletableFuture[]::new));
+    /**
+     * Completes when every partition has committed its marker, or needs none any more: it was deleted, is mirrored, or has a later epoch.
+     * Fails when the term or the broker ends first.
+     */
+    CompletionStage<Void> write(Txn ending, CoordinatorTerm term) {
+        if (ending.partitions().isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Delivery delivery = new Delivery(ending, term);
+        delivery.send(ending.partitions());
+        return delivery.done;
     }
 
-    /** Writes one marker of transaction version 2, waiting for nothing but shards that are being loaded. Completes with why it cannot be written, null when it is. */
-    CompletionStage<Throwable> writeAgain(End end, TopicPartition at, int coordinatorEpoch) {
-        return untilDone(end, at, coordinatorEpoch, Txn.EPOCH_BUMPS, why -> switch (ShardUnavailable.errorOf(why)) {
-            case COORDINATOR_LOAD_IN_PROGRESS, REQUEST_TIMED_OUT -> true;
-            default -> false;
+    /** Writes one marker to a partition of this broker. Retries only while a shard is loading or a loop is busy. */
+    CompletionStage<Errors> writeAgain(Marker marker, TopicPartition at) {
+        return local.write(marker, at).thenCompose(error -> {
+            if (error != Errors.COORDINATOR_LOAD_IN_PROGRESS && error != Errors.REQUEST_TIMED_OUT) {
+                return CompletableFuture.completedFuture(error);
+            }
+            CompletableFuture<Void> backoff = new CompletableFuture<>();
+            timers.in(TRY_AGAIN_MS, () -> backoff.complete(null));
+            return backoff.thenCompose(over -> writeAgain(marker, at));
         });
     }
 
-    /**
-     * Tries again for as long as the failures pass.
-     *
-     * @return completes with null when the marker is written, else with the failure that does not pass; fails when the broker ends
-     */
-    private CompletableFuture<Throwable> untilDone(
-            End end, TopicPartition at, int coordinatorEpoch, short version, Predicate<Throwable> passes) {
-        CompletableFuture<Throwable> done = new CompletableFuture<>();
-        attempt(end, at, coordinatorEpoch, version, passes, done);
-        return done;
+    private static Optional<PartitionImage> find(ClusterImage image, TopicPartition at) {
+        TopicImage topic = image.topics().get(at.topic());
+        return topic == null || at.partition() < 0 || at.partition() >= topic.partitions()
+                ? Optional.empty()
+                : Optional.of(topic.partition(at.partition()));
     }
 
-    private void attempt(
-            End end,
-            TopicPartition at,
-            int coordinatorEpoch,
-            short version,
-            Predicate<Throwable> passes,
-            CompletableFuture<Throwable> done) {
-        send(at, end.producerId(), end.epoch(), end.commit(), coordinatorEpoch, version)
-                .whenComplete((written, failure) -> {
-                    Throwable why = Causes.of(failure);
-                    if (why == null || !passes.test(why)) {
-                        done.complete(why);
-                        return;
-                    }
-                    LOG.atDebug()
-                            .addKeyValue("partition", at)
-                            .addKeyValue("transactionalId", Printable.logValue(end.id()))
-                            .addKeyValue("reason", why.toString())
-                            .log("A marker could not be written; trying again");
-                    try {
-                        timers.in(TRY_AGAIN_MS, () -> attempt(end, at, coordinatorEpoch, version, passes, done));
-                    } catch (RejectedExecutionException e) {
-                        done.completeExceptionally(
-                                e); // the broker ends; the next start finds the transaction where it is
-                    }
-                });
-    }
+    /** The markers of one transaction. */
+    private final class Delivery {
+        private final String transactionalId;
+        private final Marker marker;
+        private final CoordinatorTerm term;
+        private final Set<TopicPartition> missing = ConcurrentHashMap.newKeySet();
+        private final CompletableFuture<Void> done = new CompletableFuture<>();
 
-    /**
-     * A marker that is never needed: the partition is gone, a mirror's, or has heard of a later epoch already.
-     */
-    private boolean isSettled(Throwable why, TopicPartition at) {
-        return why instanceof UnknownTopicOrPartitionException
-                || (why instanceof InvalidRequestException && isMirrored(at))
-                || why instanceof InvalidProducerEpochException
-                || why instanceof TransactionCoordinatorFencedException;
-    }
+        Delivery(Txn ending, CoordinatorTerm term) {
+            this.transactionalId = ending.id();
+            this.marker = new Marker(
+                    ending.producerId(),
+                    ending.epoch(),
+                    ending.phase() == TxnPhase.PREPARE_COMMIT,
+                    term.epoch(),
+                    ending.version());
+            this.term = term;
+            missing.addAll(ending.partitions());
+        }
 
-    /** One that has left its mirror takes none either until its stop has ended, but will need it then. */
-    private boolean isMirrored(TopicPartition at) {
-        TopicImage topic = cluster.image().topics().get(at.topic());
-        return topic != null && topic.mirrored();
-    }
+        void send(Collection<TopicPartition> partitions) {
+            if (abandoned()) {
+                return;
+            }
+            ClusterImage image = cluster.image();
+            Map<Integer, List<TopicPartition>> byLeader = new HashMap<>();
+            for (TopicPartition at : partitions) {
+                PartitionImage partition = find(image, at).orElse(null);
+                if (partition == null) {
+                    onResult(at, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+                } else if (partition.ledBy(cluster.nodeId())) {
+                    local.write(marker, at).thenAccept(error -> onResult(at, error));
+                } else if (partition.leader() == PartitionImage.NO_LEADER) {
+                    onResult(at, Errors.LEADER_NOT_AVAILABLE);
+                } else {
+                    byLeader.computeIfAbsent(partition.leader(), leader -> new ArrayList<>())
+                            .add(at);
+                }
+            }
+            byLeader.forEach(
+                    (leader, led) -> remote.send(leader, marker, led).thenAccept(all -> all.forEach(this::onResult)));
+        }
 
-    /** Writes one marker of the given transaction version, once. Fails with what the partition says. */
-    CompletionStage<Void> send(
-            TopicPartition at,
-            long producerId,
-            short producerEpoch,
-            boolean commit,
-            int coordinatorEpoch,
-            short version) {
-        ByteBuffer marker =
-                BatchBuilder.endTxnMarker(0, clock.millis(), -1, producerId, producerEpoch, commit, coordinatorEpoch);
-        Function<Partition, CompletionStage<Appended>> write = partition ->
-                version >= Txn.EPOCH_BUMPS ? partition.appendBumpedMarker(marker) : partition.append(marker);
-        if (at.topic().equals(OffsetsTopic.NAME)) {
-            Optional<ShardHost> host = groups.host(at.partition());
-            if (host.isPresent()) {
-                return host.get().endTransaction(producerId, commit, write);
+        private void onResult(TopicPartition at, Errors error) {
+            switch (error) {
+                case NONE, INVALID_PRODUCER_EPOCH -> finish(at);
+                case TRANSACTION_COORDINATOR_FENCED -> onFenced(at);
+                // Either broker's image may lag behind the creation of the partition.
+                case UNKNOWN_TOPIC_OR_PARTITION ->
+                    withCurrentImage(
+                            image -> finishOrRetry(at, error, find(image, at).isEmpty()));
+                // A topic that has left its mirror is read-only until its stop has ended, but needs the marker then.
+                case INVALID_REQUEST -> {
+                    TopicImage topic = cluster.image().topics().get(at.topic());
+                    finishOrRetry(at, error, topic != null && topic.mirrored());
+                }
+                default -> finishOrRetry(at, error, false);
             }
         }
-        Optional<Partition> found = partitions.get(at.topic(), at.partition());
-        if (found.isPresent()) {
-            return write.apply(found.get()).thenApply(appended -> null);
+
+        /** Usually the shard has a new leader, and the barrier ends the term. A forged epoch must not disable the shard, though. */
+        private void onFenced(TopicPartition at) {
+            term.fence();
+            withCurrentImage(image -> {
+                term.unfence();
+                LOG.atWarn()
+                        .addKeyValue("partition", at)
+                        .addKeyValue("transactionalId", Printable.logValue(transactionalId))
+                        .addKeyValue("coordinatorEpoch", marker.coordinatorEpoch())
+                        .log("The partition rejects a marker because it has one with a higher coordinator epoch. "
+                                + "If the transaction stays open there, end it with kafka-transactions abort");
+                finish(at);
+            });
         }
-        TopicImage topic = cluster.image().topics().get(at.topic());
-        boolean known = topic != null && at.partition() >= 0 && at.partition() < topic.partitions();
-        return CompletableFuture.failedFuture(
-                known
-                        ? new IllegalStateException(at + " is not open yet")
-                        : new UnknownTopicOrPartitionException("there is no " + at));
+
+        private void withCurrentImage(Consumer<ClusterImage> decision) {
+            currentImage.get().whenComplete((image, failure) -> {
+                if (abandoned()) {
+                    return;
+                }
+                if (failure == null) {
+                    decision.accept(image);
+                } else {
+                    later(() -> withCurrentImage(decision));
+                }
+            });
+        }
+
+        private void finishOrRetry(TopicPartition at, Errors error, boolean unneeded) {
+            if (unneeded) {
+                finish(at);
+                return;
+            }
+            LOG.atLevel(error == Errors.CLUSTER_AUTHORIZATION_FAILED ? Level.WARN : Level.DEBUG)
+                    .addKeyValue("partition", at)
+                    .addKeyValue("transactionalId", Printable.logValue(transactionalId))
+                    .addKeyValue("reason", error)
+                    .log("A marker could not be written; trying again");
+            later(() -> send(List.of(at)));
+        }
+
+        private void finish(TopicPartition at) {
+            missing.remove(at);
+            if (missing.isEmpty()) {
+                done.complete(null);
+            }
+        }
+
+        private boolean abandoned() {
+            boolean ended = term.ended();
+            if (ended) {
+                done.completeExceptionally(new ShardUnavailable(Errors.NOT_COORDINATOR, "the shard was unloaded"));
+            }
+            return ended;
+        }
+
+        private void later(Runnable retry) {
+            try {
+                timers.in(TRY_AGAIN_MS, retry);
+            } catch (RejectedExecutionException e) {
+                done.completeExceptionally(e); // the broker stops; the next leader finds the decision in the log
+            }
+        }
     }
 }

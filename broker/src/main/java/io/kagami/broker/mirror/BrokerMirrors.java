@@ -9,6 +9,7 @@ import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.partition.CleaningGate;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.peer.Peers;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.core.Phase;
@@ -187,9 +188,12 @@ public final class BrokerMirrors implements AutoCloseable {
     }
 
     /** Of the private mirror RPCs, by api key. */
-    public Map<Short, Handler> handlers(ConfigAdmission admission) {
+    public Map<Short, Handler> handlers(ConfigAdmission admission, Peers peers) {
         Map<Short, Handler> handlers =
                 new HashMap<>(new MirrorHandler(cluster, engine, admission, states::stopped).handlers());
+        handlers.compute(
+                PrivateApi.DESCRIBE_CLUSTER_MIRRORS.key(),
+                (key, describe) -> new PositionsHandler(cluster, states::readableHere, peers, describe));
         handlers.put(PrivateApi.READ_MIRROR_LEDGER.key(), new LedgerHandler(cluster, ledger));
         handlers.putAll(new StateHandler(cluster, states, local).handlers());
         return Map.copyOf(handlers);

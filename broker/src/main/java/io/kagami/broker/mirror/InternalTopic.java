@@ -2,12 +2,16 @@ package io.kagami.broker.mirror;
 
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.partition.Partition;
+import io.kagami.broker.partition.Partitions;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,10 +65,23 @@ final class InternalTopic {
         return Optional.ofNullable(cluster.image().topics().get(name));
     }
 
+    /** All its partitions if this broker leads every one, else none. */
+    static List<Partition> ledHere(TopicImage image, Partitions local) {
+        List<Partition> led = IntStream.range(0, image.partitions())
+                .mapToObj(number -> local.get(image.id(), number))
+                .flatMap(Optional::stream)
+                .toList();
+        return led.size() == image.partitions() ? led : List.of();
+    }
+
     /** Completes when the topic is there, after the listeners of the metadata have seen it. */
     CompletionStage<Void> ensure() {
         if (image().isPresent()) {
             return CompletableFuture.completedFuture(null);
+        }
+        if (!cluster.image().brokers().singleNode()) {
+            return CompletableFuture.failedFuture(
+                    new IllegalStateException(name + " is not created, because mirrors need a cluster of one node"));
         }
         CompletableFuture<Void> mine = new CompletableFuture<>();
         CompletableFuture<Void> other = creating.compareAndExchange(null, mine);

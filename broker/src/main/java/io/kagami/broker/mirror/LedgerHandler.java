@@ -4,6 +4,7 @@ import io.kagami.broker.api.Handler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.PrivateApi;
@@ -61,6 +62,8 @@ final class LedgerHandler implements Handler {
                             && access.allows(AclOperation.DESCRIBE, AclResource.CLUSTER_MIRROR, named.mirror())
                             && (topics.isEmpty() || topics.contains(named.topic())));
             return new ReadMirrorLedgerResponse((short) 0, null, page.texts(), page.nextOffset());
+        } catch (Refused e) {
+            return new ReadMirrorLedgerResponse(e.errorCode(), e.getMessage(), List.of(), -1);
         } catch (RuntimeException e) {
             // the disk, or bytes of another program: the next one who asks may have more luck
             LOG.atWarn().addKeyValue("node", cluster.nodeId()).setCause(e).log("The ledger cannot be read");

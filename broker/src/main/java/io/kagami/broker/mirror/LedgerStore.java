@@ -2,6 +2,7 @@ package io.kagami.broker.mirror;
 
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.mirror.LedgerJson;
 import io.kagami.broker.core.mirror.StoreRow;
@@ -9,6 +10,7 @@ import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Receipt;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LossLedger;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -29,6 +31,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The loss ledger in {@code __mirror_ledger}: entries and receipts stay in the log; in memory is where each identity has its first record.
@@ -44,7 +47,7 @@ final class LedgerStore implements LossLedger, AutoCloseable {
     private final InstantSource clock;
     private final MeterRegistry registry;
     private final Executor later;
-    /** Null until the topic is there. */
+    /** Null unless the topic exists and this broker leads it. */
     private volatile Open open;
 
     /** The topic may be in the metadata a moment before it is open here. */
@@ -86,14 +89,15 @@ final class LedgerStore implements LossLedger, AutoCloseable {
     private void onImage(ClusterImage before, ClusterImage after) {
         TopicImage image = after.topics().get(topic.name());
         Open known = open;
-        if (closed
-                || image == null
-                || (known != null && known.partition().topicId().equals(image.id()))) {
+        Partition partition =
+                image == null ? null : partitions.get(image.id(), 0).orElse(null);
+        if (known != null && known.partition() != partition) {
+            open = null;
+            known.commits().close();
+        }
+        if (closed || partition == null || open != null) {
             return;
         }
-        Partition partition = partitions
-                .get(image.id(), 0)
-                .orElseThrow(() -> new IllegalStateException(image.name() + "-0 is not on this broker"));
         GroupCommit<Adds> commits = new GroupCommit<>(new PartitionRecords(partition, clock), new Index(), later);
         Open fresh = new Open(partition, commits);
         open = fresh;
@@ -278,7 +282,13 @@ final class LedgerStore implements LossLedger, AutoCloseable {
     private <T> CompletionStage<T> submit(Function<Open, CompletionStage<T>> change) {
         return closed
                 ? CompletableFuture.failedFuture(new IllegalStateException(topic.name() + " is closed"))
-                : topic.ensure().thenCompose(there -> opened).thenCompose(first -> change.apply(open));
+                : topic.ensure().thenCompose(there -> opened).thenCompose(first -> {
+                    Open known = open;
+                    return known != null
+                            ? change.apply(known)
+                            : CompletableFuture.failedFuture(
+                                    new IllegalStateException("This broker does not lead " + topic.name()));
+                });
     }
 
     private static String textAt(Open known, Known found) {
@@ -309,14 +319,18 @@ final class LedgerStore implements LossLedger, AutoCloseable {
      *
      * @param receipts receipts rather than entries
      * @param wanted by mirror and topic
+     * @throws Refused if the ledger is on another node
      */
     Page read(long fromOffset, boolean receipts, Predicate<Named> wanted) {
-        Open known = open;
-        if (known == null) {
+        PartitionImage assigned = topic.image().map(image -> image.partition(0)).orElse(null);
+        if (assigned == null) {
             return new Page(List.of(), -1);
         }
-        Partition partition = known.partition();
-        long end = partition.highWatermark();
+        // The only replica is complete, also while its node is fenced and leads nothing.
+        boolean onlyReplica = assigned.replicas().size() <= 1;
+        Partition partition = (onlyReplica ? partitions.replica(topic.name(), 0) : partitions.get(topic.name(), 0))
+                .orElseThrow(() -> elsewhere(assigned));
+        long end = onlyReplica ? partition.view().endOffset() : partition.highWatermark();
         long from = Math.max(fromOffset, partition.view().startOffset());
         if (from >= end) {
             return new Page(List.of(), -1);
@@ -334,6 +348,16 @@ final class LedgerStore implements LossLedger, AutoCloseable {
             }
         });
         return new Page(texts, more ? scan.offset() : -1);
+    }
+
+    private Refused elsewhere(PartitionImage assigned) {
+        int node = assigned.leader() != PartitionImage.NO_LEADER
+                ? assigned.leader()
+                : assigned.replicas().stream().findFirst().orElse(cluster.nodeId());
+        return new Refused(
+                Errors.INVALID_REQUEST.code(),
+                "The ledger and the receipts are on node " + node + ", and this is node " + cluster.nodeId()
+                        + ". Use node " + node + " as the only bootstrap server.");
     }
 
     /** What a record is about. */

@@ -156,6 +156,12 @@ final class StateHandler {
                     "The last mirrored offsets are still loading.",
                     List.of());
         }
+        if (!states.readableHere()) {
+            return new ReadMirrorOffsetsResponse(
+                    Errors.NOT_COORDINATOR.code(),
+                    "The last mirrored offsets are on the node that leads " + InternalTopic.STATE + ".",
+                    List.of());
+        }
         List<MirroredPosition> found = new ArrayList<>();
         for (Uuid topicId : asked.topicIds()) {
             int partitions =

@@ -34,7 +34,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -54,14 +53,14 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
     private final Executor later;
     private final CompletableFuture<Void> loaded = new CompletableFuture<>();
     private final Set<String> sources = ConcurrentHashMap.newKeySet();
-    /** Null until the topic is there. */
+    /** Null unless the topic exists and this broker leads all its partitions. */
     private volatile Shards shards;
     /** The topic may be in the metadata a moment before it is open here. */
-    private final CompletableFuture<Shards> opened = new CompletableFuture<>();
+    private final CompletableFuture<Void> opened = new CompletableFuture<>();
 
     private volatile boolean closed;
 
-    private record Shards(Uuid topicId, List<Shard> list) {
+    private record Shards(List<Partition> logs, List<Shard> list) {
         Shard of(StoreKey key) {
             return list.get(key.shard(list.size()));
         }
@@ -128,7 +127,7 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
     void start() {
         cluster.listen(this::onImage);
         if (shards == null) {
-            loaded.complete(null); // nothing was ever stored
+            loaded.complete(null); // nothing was ever stored, or it is on another broker
         }
     }
 
@@ -139,29 +138,30 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
         }
         TopicImage image = after.topics().get(topic.name());
         Shards known = shards;
-        if (image != null && (known == null || !known.topicId().equals(image.id()))) {
-            open(image);
+        List<Partition> led = image == null ? List.of() : InternalTopic.ledHere(image, partitions);
+        if (known != null && !known.logs().equals(led)) {
+            shards = null;
+            known.list().forEach(each -> each.commits().close());
         }
-        if (known != null) {
+        if (led.isEmpty()) {
+            loaded.complete(null);
+        } else if (shards == null) {
+            open(led);
+        } else {
             forgetChanged(before, after);
         }
     }
 
-    private void open(TopicImage image) {
+    private void open(List<Partition> logs) {
         List<Shard> list = new ArrayList<>();
-        for (int i = 0; i < image.partitions(); i++) {
-            int number = i;
-            Partition partition = partitions
-                    .get(image.id(), i)
-                    .orElseThrow(
-                            () -> new IllegalStateException(image.name() + "-" + number + " is not on this broker"));
+        for (Partition partition : logs) {
             Held held = new Held();
             list.add(new Shard(held, new GroupCommit<>(new PartitionRecords(partition, clock), held, later)));
         }
-        Shards open = new Shards(image.id(), List.copyOf(list));
+        Shards open = new Shards(logs, List.copyOf(list));
         shards = open;
         list.forEach(each -> each.commits().start());
-        opened.complete(open);
+        opened.complete(null);
         CompletableFuture.allOf(
                         list.stream().map(each -> each.commits().loaded()).toArray(CompletableFuture<?>[]::new))
                 .thenRun(() -> {
@@ -178,6 +178,14 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
     /** Whether all that was stored is known. */
     boolean isLoaded() {
         return loaded.isDone();
+    }
+
+    /** Whether the stored state can be read on this broker, or none exists. A node of a larger cluster may have opened it only just now. */
+    boolean readableHere() {
+        Shards open = shards;
+        return open == null
+                ? topic.image().isEmpty()
+                : open.list().stream().allMatch(each -> each.commits().loaded().isDone());
     }
 
     @Override
@@ -411,12 +419,9 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
         if (closed) {
             return CompletableFuture.failedFuture(new IllegalStateException(topic.name() + " is closed"));
         }
-        Function<Shards, CompletionStage<T>> submit =
-                open -> open.of(key).commits().submit(write);
-        Shards open = shards;
-        CompletionStage<T> written = open != null
-                ? submit.apply(open)
-                : topic.ensure().thenCompose(there -> opened).thenCompose(submit);
+        CompletionStage<T> written = shards != null
+                ? submit(key, write)
+                : topic.ensure().thenCompose(there -> opened).thenCompose(open -> submit(key, write));
         CompletableFuture<T> outcome = new CompletableFuture<>();
         written.whenComplete((value, failure) -> {
             if (failure == null) {
@@ -430,6 +435,19 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
             }
         });
         return outcome;
+    }
+
+    private <T> CompletionStage<T> submit(StoreKey key, GroupCommit.Write<Writes, T> write) {
+        Shards open = shards;
+        return open == null
+                ? refused(Errors.NOT_COORDINATOR.code(), "This broker does not lead " + topic.name() + ".")
+                : open.of(key).commits().submit(write);
+    }
+
+    /** Empty while the state is on another broker. */
+    private List<Shard> openShards() {
+        Shards open = shards;
+        return open == null ? List.of() : open.list();
     }
 
     private boolean current(StoreKey key) {
@@ -481,7 +499,7 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
 
     /** What a crash or a fault kept from being forgotten in its time. */
     private void forgetStale() {
-        for (Shard shard : shards.list()) {
+        for (Shard shard : openShards()) {
             StateTable table = shard.held().shown;
             table.states().keySet().forEach(key -> {
                 if (!current(key)) {
@@ -511,7 +529,7 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
     }
 
     private void forgetSynced(Uuid topicId) {
-        for (Shard shard : shards.list()) {
+        for (Shard shard : openShards()) {
             shard.held().shown.synced().keySet().stream()
                     .filter(key -> key.topicId().equals(topicId))
                     .forEach(key -> forget(key, () -> !current(key)));
@@ -520,22 +538,22 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
 
     private void forgetPosition(StoreKey.OfPosition key) {
         forget(key, () -> {
-            LastPosition position = shards.of(key).held().shown.positions().get(key);
+            Shards open = shards;
+            LastPosition position =
+                    open == null ? null : open.of(key).held().shown.positions().get(key);
             return position != null && !current(key, position);
         });
     }
 
     private void forget(StoreKey key, BooleanSupplier stillDue) {
-        shards.of(key)
-                .commits()
-                .submit(writes -> {
+        submit(key, writes -> {
                     if (stillDue.getAsBoolean()) {
                         writes.batch().forget(key);
                     }
                     return null;
                 })
                 .whenComplete((done, failure) -> {
-                    if (failure != null && !closed) {
+                    if (failure != null && !closed && shards != null) {
                         LOG.atWarn()
                                 .addKeyValue("key", key)
                                 .addKeyValue("reason", failure.toString())

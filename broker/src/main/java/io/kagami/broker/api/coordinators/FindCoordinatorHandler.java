@@ -8,6 +8,7 @@ import io.kagami.broker.coordinator.TxnCoordinator;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Request;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -18,7 +19,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * FindCoordinator 0-6. Groups and transactional ids: this broker, once the topic of their coordinator exists, which the first question creates.
+ * FindCoordinator 0-6. Groups and transactional ids: the leader of their partition in the coordinator's topic, which the first request creates.
  * Share groups have no coordinator here and get INVALID_REQUEST with a sentence: any retriable code would make clients ask for ever.
  */
 final class FindCoordinatorHandler implements Handler {
@@ -47,18 +48,18 @@ final class FindCoordinatorHandler implements Handler {
     public CompletionStage<ApiMessage> handle(Request request, Session session) {
         FindCoordinatorRequestData body = (FindCoordinatorRequestData) request.body();
         List<String> keys = request.version() >= BATCHED_FROM ? body.coordinatorKeys() : List.of(body.key());
-        HostPort address = advertised.apply(session.listener());
         boolean known = body.keyType() == GROUP || body.keyType() == TRANSACTION;
         if (!known || keys.isEmpty()) {
-            return CompletableFuture.completedFuture(answer(request.version(), keys, body.keyType(), address));
+            return CompletableFuture.completedFuture(
+                    answer(request.version(), keys, body.keyType(), session.listener()));
         }
         return (body.keyType() == GROUP ? coordinator.ensureTopic() : transactions.ensureTopic())
-                .handle((done, failure) -> answer(request.version(), keys, body.keyType(), address));
+                .handle((done, failure) -> answer(request.version(), keys, body.keyType(), session.listener()));
     }
 
-    private ApiMessage answer(short version, List<String> keys, byte type, HostPort address) {
+    private ApiMessage answer(short version, List<String> keys, byte type, String listener) {
         List<Coordinator> rows =
-                keys.stream().map(key -> row(key, type, address)).toList();
+                keys.stream().map(key -> row(key, type, listener)).toList();
         FindCoordinatorResponseData reply = new FindCoordinatorResponseData();
         if (version >= BATCHED_FROM) {
             return reply.setCoordinators(rows);
@@ -72,7 +73,7 @@ final class FindCoordinatorHandler implements Handler {
                 .setPort(only.port());
     }
 
-    private Coordinator row(String key, byte type, HostPort address) {
+    private Coordinator row(String key, byte type, String listener) {
         Coordinator row =
                 new Coordinator().setKey(key).setNodeId(-1).setHost("").setPort(-1);
         if (type == SHARE) {
@@ -82,10 +83,24 @@ final class FindCoordinatorHandler implements Handler {
         if (type != GROUP && type != TRANSACTION) {
             return row.setErrorCode(Errors.INVALID_REQUEST.code()).setErrorMessage(Errors.INVALID_REQUEST.message());
         }
-        if (!(type == GROUP ? coordinator.hosts(key) : transactions.hosts(key))) {
+        int leader = type == GROUP ? coordinator.leaderOf(key) : transactions.leaderOf(key);
+        HostPort address = addressOf(leader, listener).orElse(null);
+        if (address == null) {
             return row.setErrorCode(Errors.COORDINATOR_NOT_AVAILABLE.code())
                     .setErrorMessage(Errors.COORDINATOR_NOT_AVAILABLE.message());
         }
-        return row.setNodeId(cluster.nodeId()).setHost(address.host()).setPort(address.port());
+        return row.setNodeId(leader).setHost(address.host()).setPort(address.port());
+    }
+
+    /** Empty if there is no such broker, or it lacks the listener. */
+    private Optional<HostPort> addressOf(int broker, String listener) {
+        if (broker == cluster.nodeId()) {
+            return Optional.of(advertised.apply(listener));
+        }
+        return cluster.image()
+                .brokers()
+                .node(broker)
+                .map(node -> node.registration().endpoints().get(listener))
+                .map(endpoint -> new HostPort(endpoint.host(), endpoint.port()));
     }
 }

@@ -13,16 +13,24 @@ import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.coordinator.TxnCoordinator;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.peer.Peers;
 import io.kagami.broker.time.Clocks;
 import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.protocol.client.Connection;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 
 /** The group and the transaction family, wired: who answers which api key. */
 public final class GroupApis implements AutoCloseable {
+    public static final Peers NO_PEERS = new NoPeers();
+
     private final GroupCoordinator coordinator;
     private final TxnCoordinator transactions;
     private final Map<Short, Handler> handlers;
@@ -33,16 +41,21 @@ public final class GroupApis implements AutoCloseable {
         this.handlers = handlers;
     }
 
-    /** As the other, with Kafka's defaults for transactions. */
+    /** As the other, for a single node with Kafka's defaults for transactions. */
     public static GroupApis start(Cluster cluster, Partitions partitions, GroupOptions options, InstantSource clock) {
-        GroupApis apis = start(cluster, partitions, options, TxnOptions.DEFAULT, Clocks.of(clock));
+        GroupApis apis = start(cluster, partitions, NO_PEERS, options, TxnOptions.DEFAULT, Clocks.of(clock));
         apis.openTransactions();
         return apis;
     }
 
     /** Starts to load the groups; {@link #openTransactions} must follow. */
     public static GroupApis start(
-            Cluster cluster, Partitions partitions, GroupOptions options, TxnOptions txnOptions, Clocks clocks) {
+            Cluster cluster,
+            Partitions partitions,
+            Peers peers,
+            GroupOptions options,
+            TxnOptions txnOptions,
+            Clocks clocks) {
         GroupCoordinator coordinator = GroupCoordinator.start(
                 cluster,
                 partitions,
@@ -51,8 +64,8 @@ public final class GroupApis implements AutoCloseable {
                 options.consumers(),
                 options.expiryMs(),
                 clocks);
-        TxnCoordinator transactions =
-                new TxnCoordinator(cluster, partitions, coordinator, txnOptions.topic(), txnOptions.limits(), clocks);
+        TxnCoordinator transactions = new TxnCoordinator(
+                cluster, partitions, peers, coordinator, txnOptions.topic(), txnOptions.limits(), clocks);
         GroupHandler groups = new GroupHandler(coordinator);
         ConsumerGroupHandler consumers = new ConsumerGroupHandler(coordinator);
         CommitHandler commits = new CommitHandler(cluster, coordinator);
@@ -130,5 +143,18 @@ public final class GroupApis implements AutoCloseable {
     public void close() {
         transactions.close();
         coordinator.close();
+    }
+
+    /** A single node leads every partition, so it sends no requests. */
+    private static final class NoPeers implements Peers {
+        @Override
+        public CompletionStage<Connection> connect(int broker) {
+            return CompletableFuture.failedFuture(Errors.BROKER_NOT_AVAILABLE.exception());
+        }
+
+        @Override
+        public CompletionStage<ApiMessage> request(int broker, ApiMessage request) {
+            return CompletableFuture.failedFuture(Errors.BROKER_NOT_AVAILABLE.exception());
+        }
     }
 }

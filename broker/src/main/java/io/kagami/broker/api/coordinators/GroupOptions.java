@@ -46,7 +46,16 @@ public record GroupOptions(
     /** Every other time and bound as it is. */
     public GroupOptions with(GroupLimits other, int offsetsPartitions, long everyMs) {
         return new GroupOptions(
-                other, consumers, new OffsetsTopic(offsetsPartitions, topic.segmentBytes()), everyMs, advertised);
+                other,
+                consumers,
+                new OffsetsTopic(offsetsPartitions, topic.segmentBytes(), topic.replicationFactor()),
+                everyMs,
+                advertised);
+    }
+
+    public GroupOptions withReplicationFactor(int replicas) {
+        OffsetsTopic replicated = new OffsetsTopic(topic.partitions(), topic.segmentBytes(), replicas);
+        return new GroupOptions(limits, consumers, replicated, expiryMs, advertised);
     }
 
     /** As the other. */

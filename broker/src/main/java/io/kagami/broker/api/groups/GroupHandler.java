@@ -135,7 +135,8 @@ public final class GroupHandler {
                             .forEach(reply.groups()::add));
                     return reply;
                 }),
-                error -> new ListGroupsResponseData().setErrorCode(error.code()));
+                error -> new ListGroupsResponseData()
+                        .setErrorCode(CoordinatorResponses.forListing(error).code()));
     }
 
     private static boolean wanted(ListedGroup group, ListGroupsRequestData body) {

@@ -3,6 +3,7 @@ package io.kagami.broker.api.transactions;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.kagami.broker.api.CoordinatorResponses;
+import io.kagami.broker.coordinator.Marker;
 import io.kagami.broker.coordinator.TxnCoordinator;
 import io.kagami.broker.coordinator.TxnHost;
 import io.kagami.broker.core.txn.Txn;
@@ -44,7 +45,7 @@ import org.apache.kafka.common.message.WriteTxnMarkersResponseData.WritableTxnMa
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/** DescribeTransactions 0, ListTransactions 0-2, DescribeProducers 0, WriteTxnMarkers 1-2: what {@code kafka-transactions} asks. */
+/** DescribeTransactions 0, ListTransactions 0-2, DescribeProducers 0, WriteTxnMarkers 1-2: what {@code kafka-transactions} and other coordinators ask. */
 public final class TransactionAdminHandler {
     private final TxnCoordinator transactions;
     private final Partitions partitions;
@@ -136,7 +137,8 @@ public final class TransactionAdminHandler {
                     all.forEach(part -> reply.transactionStates().addAll(part.transactionStates()));
                     return reply;
                 }),
-                error -> new ListTransactionsResponseData().setErrorCode(error.code()));
+                error -> new ListTransactionsResponseData()
+                        .setErrorCode(CoordinatorResponses.forListing(error).code()));
     }
 
     private static boolean wanted(Txn txn, ListTransactionsRequestData body, long now) {
@@ -174,9 +176,10 @@ public final class TransactionAdminHandler {
         }
         Optional<Partition> partition = partitions.get(topic, answer.partitionIndex());
         if (partition.isEmpty()) {
-            boolean topicKnown = partitions.get(topic, 0).isPresent();
-            return CompletableFuture.completedFuture(answer.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
-                    .setErrorMessage(topicKnown ? null : Errors.UNKNOWN_TOPIC_OR_PARTITION.message()));
+            Errors error = partitions.absence(topic, answer.partitionIndex());
+            boolean topicKnown = partitions.image().topics().containsKey(topic);
+            return CompletableFuture.completedFuture(
+                    answer.setErrorCode(error.code()).setErrorMessage(topicKnown ? null : error.message()));
         }
         return partition.get().producers().handle((found, failure) -> {
             if (failure != null) {
@@ -207,6 +210,12 @@ public final class TransactionAdminHandler {
         for (WritableTxnMarker marker : body.markers()) {
             WritableTxnMarkerResult result = new WritableTxnMarkerResult().setProducerId(marker.producerId());
             reply.markers().add(result);
+            Marker control = new Marker(
+                    marker.producerId(),
+                    marker.producerEpoch(),
+                    marker.transactionResult(),
+                    marker.coordinatorEpoch(),
+                    marker.transactionVersion());
             for (WritableTxnMarkerTopic topic : marker.topics()) {
                 WritableTxnMarkerTopicResult row = new WritableTxnMarkerTopicResult().setName(topic.name());
                 result.topics().add(row);
@@ -215,13 +224,7 @@ public final class TransactionAdminHandler {
                             new WritableTxnMarkerPartitionResult().setPartitionIndex(number);
                     row.partitions().add(answer);
                     all.add(transactions
-                            .mark(
-                                    new TopicPartition(topic.name(), number),
-                                    marker.producerId(),
-                                    marker.producerEpoch(),
-                                    marker.transactionResult(),
-                                    marker.coordinatorEpoch(),
-                                    marker.transactionVersion())
+                            .mark(control, new TopicPartition(topic.name(), number))
                             .thenApply(error -> {
                                 answer.setErrorCode(error.code());
                                 return error;

@@ -6,7 +6,9 @@ import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.coordinator.TxnCoordinator;
 import io.kagami.broker.coordinator.TxnHost;
+import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.Outcome;
 import io.kagami.broker.core.txn.TxnAnswer;
 import io.kagami.broker.core.txn.TxnShard.Init;
@@ -148,12 +150,14 @@ public final class TransactionHandler {
                                 ? Errors.TOPIC_AUTHORIZATION_FAILED
                                 : Errors.OPERATION_NOT_ATTEMPTED)));
             }
-            return add(who, body.v3AndBelowTopics(), false, fenced).thenApply(reply::setResultsByTopicV3AndBelow);
+            return add(who, body.v3AndBelowTopics(), false, OLDER, fenced)
+                    .thenApply(reply::setResultsByTopicV3AndBelow);
         }
         List<CompletableFuture<AddPartitionsToTxnResult>> parts = new ArrayList<>();
         for (AddPartitionsToTxnTransaction each : body.transactions()) {
             Producer who = new Producer(each.transactionalId(), each.producerId(), each.producerEpoch());
-            parts.add(add(who, each.topics(), each.verifyOnly(), true)
+            // A partition leader adds partitions only for producers of transaction version 2.
+            parts.add(add(who, each.topics(), each.verifyOnly(), BUMPS, true)
                     .thenApply(rows -> new AddPartitionsToTxnResult()
                             .setTransactionalId(each.transactionalId())
                             .setTopicResults(rows))
@@ -167,7 +171,11 @@ public final class TransactionHandler {
 
     /** All or none: when one cannot be written to, the others get OPERATION_NOT_ATTEMPTED. */
     private CompletionStage<AddPartitionsToTxnTopicResultCollection> add(
-            Producer who, AddPartitionsToTxnTopicCollection topics, boolean verifyOnly, boolean knowsFenced) {
+            Producer who,
+            AddPartitionsToTxnTopicCollection topics,
+            boolean verifyOnly,
+            short version,
+            boolean knowsFenced) {
         Map<TopicPartition, Errors> refused = new HashMap<>();
         Set<TopicPartition> all = new HashSet<>();
         for (AddPartitionsToTxnTopic topic : topics) {
@@ -187,7 +195,7 @@ public final class TransactionHandler {
         if (verifyOnly) {
             return verify(who, topics);
         }
-        return change(who, (shard, token, now) -> shard.onAdd(token, who, all, OLDER, now))
+        return change(who, (shard, token, now) -> shard.onAdd(token, who, all, version, now))
                 .thenApply(error -> rows(topics, at -> known(error, knowsFenced)));
     }
 
@@ -229,11 +237,19 @@ public final class TransactionHandler {
     }
 
     private Errors mayWrite(TopicPartition at) {
-        Optional<Partition> partition = partitions.get(at.topic(), at.partition());
-        if (partition.isEmpty()) {
+        if (!has(partitions.image().topics().get(at.topic()), at.partition())) {
             return Errors.UNKNOWN_TOPIC_OR_PARTITION;
         }
-        return partition.get().mode() == Partition.Mode.MIRRORED ? Errors.INVALID_REQUEST : Errors.NONE;
+        // Mirrors exist only on a single node, which leads every partition.
+        Optional<Partition> leader = partitions.get(at.topic(), at.partition());
+        return leader.isPresent() && leader.get().mode() == Partition.Mode.MIRRORED
+                ? Errors.INVALID_REQUEST
+                : Errors.NONE;
+    }
+
+    /** @param topic null if it does not exist */
+    private static boolean has(TopicImage topic, int partition) {
+        return topic != null && partition >= 0 && partition < topic.partitions();
     }
 
     private CompletionStage<Errors> change(Producer who, TxnHost.Event event) {
@@ -309,11 +325,7 @@ public final class TransactionHandler {
                         () -> commits.commit(ordinary(body), byId, byId ? LIKE_COMMIT_BY_ID : LIKE_COMMIT, producer)))
                 .handle((reply, failure) -> {
                     if (failure != null) {
-                        return refusal(
-                                body,
-                                TransactionalAppends.errorOf(
-                                        failure, version >= OFFSETS_JOIN_FROM, version >= OFFSETS_ABORTABLE_FROM),
-                                byId);
+                        return refusal(body, offsetsError(failure, version), byId);
                     }
                     TxnOffsetCommitResponseData answer = new TxnOffsetCommitResponseData();
                     reply.topics().forEach(topic -> {
@@ -328,6 +340,17 @@ public final class TransactionHandler {
                     });
                     return answer;
                 });
+    }
+
+    /** Producers expect a group coordinator's errors here. After NOT_COORDINATOR they look it up again. */
+    private static Errors offsetsError(Throwable failure, short version) {
+        Errors error =
+                TransactionalAppends.errorOf(failure, version >= OFFSETS_JOIN_FROM, version >= OFFSETS_ABORTABLE_FROM);
+        return switch (error) {
+            case NOT_LEADER_OR_FOLLOWER -> Errors.NOT_COORDINATOR;
+            case NOT_ENOUGH_REPLICAS -> Errors.COORDINATOR_NOT_AVAILABLE;
+            default -> error;
+        };
     }
 
     /** The same as a member of a group would send it. */
@@ -354,14 +377,14 @@ public final class TransactionHandler {
 
     /** What there is not gets its own error, whatever is wrong with the rest. */
     private Errors unknown(TxnOffsetCommitRequestTopic topic, int partition, boolean byId) {
-        if (byId) {
-            return partitions.get(topic.topicId(), partition).isPresent()
-                    ? Errors.NONE
-                    : partitions.get(topic.topicId(), 0).isPresent()
-                            ? Errors.UNKNOWN_TOPIC_OR_PARTITION
-                            : Errors.UNKNOWN_TOPIC_ID;
+        ClusterImage image = partitions.image();
+        TopicImage found = byId
+                ? image.topic(topic.topicId()).orElse(null)
+                : image.topics().get(topic.name());
+        if (has(found, partition)) {
+            return Errors.NONE;
         }
-        return partitions.get(topic.name(), partition).isPresent() ? Errors.NONE : Errors.UNKNOWN_TOPIC_OR_PARTITION;
+        return byId && found == null ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION;
     }
 
     private ApiMessage refusal(TxnOffsetCommitRequestData body, Errors error, boolean byId) {

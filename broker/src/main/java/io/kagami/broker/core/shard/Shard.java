@@ -22,7 +22,7 @@ public interface Shard<O extends ShardOutcome> {
     /** Deals with one due timer; an outcome without anything when it changes nothing. */
     O onTimer(long nowMs);
 
-    /** The records of the outcome are in the log, from that offset on. */
+    /** The records of the outcome are in the local log, from that offset on. If they are not committed, the owner discards the shard. */
     void onWritten(O outcome, long baseOffset);
 
     /** The records of {@code failed} were not written; its replies must not be sent but those of the result. */

@@ -2,7 +2,7 @@ package io.kagami.broker.core.shard;
 
 import java.util.List;
 
-/** What an event leads to. Owner's order: append its records; when they are safe {@link Shard#onWritten}, then send the replies. */
+/** What an event leads to. Owner's order: append its records, call {@link Shard#onWritten}, and send the replies when the records are committed. */
 public interface ShardOutcome {
     /** Whether there are records to append. */
     boolean writes();

@@ -134,6 +134,7 @@ class GroupApisTest {
     @Test
     void aTransactionalProducerOfAnotherClusterIsToldAtOnceThatItsIdIsNotKnown() {
         try (GroupWorld world = new GroupWorld(directory, 0)) {
+            world.createTopic("t", 1);
             CompletableFuture<Object> late = world.transactions()
                     .within(new Producer("t", 7, (short) 1), new TopicPartition("t", 0), true, () -> {
                         throw new AssertionError("it writes");

@@ -3,6 +3,7 @@ package io.kagami.broker.api.coordinators;
 import io.kagami.broker.api.HostPort;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.coordinator.TxnCoordinator;
+import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.net.Session;
@@ -191,6 +192,16 @@ final class GroupWorld implements AutoCloseable {
         @Override
         public Optional<Partition> get(Uuid topicId, int partition) {
             return cluster.image().topic(topicId).flatMap(topic -> get(topic.name(), partition));
+        }
+
+        @Override
+        public Optional<Partition> replica(String topic, int partition) {
+            return get(topic, partition);
+        }
+
+        @Override
+        public ClusterImage image() {
+            return cluster.image();
         }
 
         @Override

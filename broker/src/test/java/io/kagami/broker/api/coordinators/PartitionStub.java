@@ -39,7 +39,9 @@ abstract class PartitionStub {
                     case "partition" -> name.partition();
                     case "view" -> view();
                     case "loop" -> loop;
-                    case "renewals", "leaderEpoch" -> 0;
+                    case "renewals", "leaderEpoch", "tenure" -> 0;
+                    case "underMinIsr" -> false;
+                    case "committed" -> CompletableFuture.completedFuture(null);
                     case "mode" -> Partition.Mode.WRITABLE;
                     case "producers" ->
                         CompletableFuture.completedFuture(
