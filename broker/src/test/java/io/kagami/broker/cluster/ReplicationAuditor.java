@@ -68,10 +68,8 @@ final class ReplicationAuditor {
     }
 
     void requireComplete(int broker, SimReplica replica) {
-        assertThat(replica.log.batches)
-                .as("The log of broker %s", broker)
-                .isEqualTo(committed.get(replica.id).stream().map(Committed::batch).toList());
-    }
+        require(replica.log.batches.equals(committed.get(replica.id).stream().map(Committed::batch).toList()), "The log of broker " + broker + " differs from the committed records");
+}
 
     private static void require(boolean holds, String otherwise) {
         if (!holds) {

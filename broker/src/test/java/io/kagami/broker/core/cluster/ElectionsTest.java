@@ -1,0 +1,166 @@
+package io.kagami.broker.core.cluster;
+
+import static io.kagami.broker.core.cluster.TestCluster.PARTITION;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
+import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
+import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
+import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnregistered;
+import io.kagami.broker.core.cluster.ReplicationChange.Failure;
+import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
+import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
+import io.kagami.broker.core.cluster.ReplicationChange.LogEndReport;
+import io.kagami.broker.core.cluster.ReplicationChange.LogEndsReported;
+import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
+import io.kagami.broker.core.cluster.ReplicationChange.Reassignment;
+import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ElectionsTest {
+    private TestCluster cluster = TestCluster.of(4).withTopic("t", 2, 1, 2, 3);
+
+    /** Each step is a verb and its numbers. */
+    private void play(String steps) {
+        for (String step : steps.split("; ")) {
+            String[] words = step.split(" ");
+            Integer[] numbers = Arrays.stream(words).skip(1).map(Integer::valueOf).toArray(Integer[]::new);
+            switch (words[0]) {
+                case "fence" -> Arrays.stream(numbers).forEach(cluster::fence);
+                case "restart" -> cluster.restart(numbers[0], true);
+                case "crash" -> cluster.restart(numbers[0], false);
+                case "isr" -> cluster.changeIsr(numbers);
+                case "end" -> cluster.apply(new LogEndsReported(numbers[0], cluster.epoch(numbers[0]),
+                        List.of(new LogEndReport(PARTITION, cluster.partition().leaderEpoch(), new LogEnd(numbers[1], numbers[2])))));
+                case "preferred", "unclean" -> cluster.apply(new LeadersElected(words[0].equals("unclean"), List.of(PARTITION)));
+                case "allow-unclean" -> configure("unclean.leader.election.enable", "true");
+                case "min-isr" -> configure("min.insync.replicas", words[1]);
+                case "reassign" -> cluster.apply(new PartitionsReassigned(List.of(new Reassignment(PARTITION, List.of(numbers)))));
+                default -> cluster.apply(new ReplicasFailed(numbers[0], cluster.epoch(numbers[0]), Failure.valueOf(words[0]), List.of(PARTITION)));
+            }
+        }
+    }
+
+    private void configure(String key, String value) {
+        cluster.apply(new TopicConfigChanged(PARTITION.topicId(), Map.of(key, value)));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # steps | leader, replicas, ISR, ELR, last known ELR
+            fence 1 | 2 [1, 2, 3] [2, 3] [] []
+            fence 1 2 | 3 [1, 2, 3] [3] [2] []
+            fence 1 2 3 | -1 [1, 2, 3] [] [2, 3] []
+            fence 1 2 3; restart 1 | -1 [1, 2, 3] [] [2, 3] []
+            fence 1 2 3; restart 2 | 2 [1, 2, 3] [2] [3] []
+            fence 1 2 3; crash 3 | -1 [1, 2, 3] [] [2] [3]
+            fence 1 2 3; crash 3; crash 2; end 3 0 9 | -1 [1, 2, 3] [] [] [3, 2]
+            fence 1 2 3; crash 3; crash 2; end 3 0 9; end 2 0 8 | 3 [1, 2, 3] [3] [] [2]
+            fence 1 2 3; crash 3; crash 2; end 3 0 9; end 2 1 8 | 2 [1, 2, 3] [2] [] [3]
+            fence 1 2 3; crash 3; end 3 0 9; crash 2; end 2 0 8 | -1 [1, 2, 3] [] [] [3, 2]
+            fence 1 2 3; crash 3; LOST 3; crash 2; end 3 -1 0; end 2 0 8 | -1 [1, 2, 3] [] [] [1, 3, 2]
+            fence 1 2 3; restart 1; unclean | 1 [1, 2, 3] [1] [] []
+            fence 1 2 3; restart 1; allow-unclean | 1 [1, 2, 3] [1] [] []
+            fence 1 2; min-isr 1 | 3 [1, 2, 3] [3] [] []
+            crash 1 | 2 [1, 2, 3] [2, 3] [] []
+            crash 1; preferred | 2 [1, 2, 3] [2, 3] [] []
+            crash 1; isr 1 2 3; preferred | 1 [1, 2, 3] [1, 2, 3] [] []
+            fence 3; isr 1 2 3 | 1 [1, 2, 3] [1, 2] [] []
+            isr 1 | 1 [1, 2, 3] [1] [2, 3] []
+            isr 1; isr 1 3 | 1 [1, 2, 3] [1, 3] [] []
+            isr 2 3 | 1 [1, 2, 3] [1, 2, 3] [] []
+            OFFLINE 1; isr 1 2 3 | 2 [1, 2, 3] [2, 3] [] []
+            OFFLINE 1; RECOVERED 1; isr 1 2 3 | 2 [1, 2, 3] [1, 2, 3] [] []
+            reassign 2 3 4 | 1 [2, 3, 4, 1] [2, 3, 1] [] []
+            reassign 2 3 4; isr 1 2 3 4 | 2 [2, 3, 4] [2, 3, 4] [] []
+            reassign 2 3 4; reassign | 1 [2, 3, 1] [2, 3, 1] [] []
+            reassign 3 2 1 | 1 [3, 2, 1] [3, 2, 1] [] []
+            fence 3; reassign 3 | 1 [3, 1, 2] [1, 2] [] []
+            reassign 1 9 | 1 [1, 2, 3] [1, 2, 3] [] []
+            """)
+    void leadersAreElectedFromReplicasThatHaveAllCommittedRecords(String steps, String expected) {
+        play(steps);
+        PartitionImage partition = cluster.partition();
+        assertThat(partition.leader() + " " + partition.replicas() + " " + partition.isr() + " " + partition.elr() + " " + partition.lastKnownElr())
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void anIsrChangeNeedsTheCurrentPartitionEpochAndBrokerEpoch() {
+        play("crash 3");
+        Map<Integer, Long> current = Map.of(1, cluster.epoch(1), 2, cluster.epoch(2), 3, cluster.epoch(3));
+        int partitionEpoch = cluster.partition().partitionEpoch();
+        cluster.apply(cluster.byLeader(new IsrChange(PARTITION, partitionEpoch - 1, current)));
+        cluster.apply(cluster.byLeader(new IsrChange(PARTITION, partitionEpoch, Map.of(1, 0L, 2, 0L, 3, cluster.epoch(3) - 1))));
+        assertThat(cluster.partition().isr()).containsExactly(1, 2);
+        cluster.apply(cluster.byLeader(new IsrChange(PARTITION, partitionEpoch, current)));
+        assertThat(cluster.partition().isr()).containsExactly(1, 2, 3);
+        assertThat(cluster.partition().leaderEpoch()).isZero();
+    }
+
+    @Test
+    void addingReplicasDoesNotRaiseTheMinimumIsrUntilTheyAreInSync() {
+        cluster = TestCluster.of(3).withTopic("t", 2, 1);
+        play("reassign 1 2; reassign 1 3");
+        ReplicationPolicy policy = cluster.state().policy(cluster.state().topics().get("t"));
+        assertThat(policy.minIsr(cluster.partition())).isEqualTo(1);
+        play("isr 1 3");
+        assertThat(cluster.partition().replicas()).containsExactly(1, 3);
+        assertThat(policy.minIsr(cluster.partition())).isEqualTo(2);
+    }
+
+    @Test
+    void theFirstBrokerGetsExistingPartitionsAndKeepsThemAcrossRestartsWithoutNewEpochs() {
+        cluster = TestCluster.of(0);
+        cluster.apply(new TopicCreated("t", PARTITION.topicId(), List.of(5), Map.of(), null, Uuid.ZERO_UUID));
+        play("crash 7; crash 7");
+        assertThat(cluster.partition()).isEqualTo(PartitionImage.created(List.of(7), 5));
+    }
+
+    @Test
+    void aNodeIdCanMoveToAnotherDirectoryOnlyWhileItIsFenced() {
+        BrokerRegistered rival = new BrokerRegistered(TestCluster.node(1, 99, null), -1);
+        assertRefused(cluster.apply(rival), Errors.DUPLICATE_BROKER_REGISTRATION, "node.id 1");
+        long previous = cluster.epoch(1);
+        play("fence 1");
+        assertThat(cluster.apply(rival)).isEmpty();
+        assertRefused(cluster.apply(new BrokerUnfenced(1, previous)), Errors.STALE_BROKER_EPOCH, "no longer");
+
+        TestCluster single = TestCluster.of(1);
+        single.fence(1);
+        assertRefused(single.apply(rival), Errors.DUPLICATE_BROKER_REGISTRATION, "node.id 1");
+    }
+
+    @Test
+    void onlyAStoppedBrokerWithoutReplicasIsUnregistered() {
+        assertRefused(cluster.apply(new BrokerUnregistered(4)), Errors.INVALID_REQUEST, "is running");
+        play("fence 3 4");
+        assertRefused(cluster.apply(new BrokerUnregistered(3)), Errors.INVALID_REQUEST, "Reassign");
+        assertThat(cluster.apply(new BrokerUnregistered(4))).isEmpty();
+        assertThat(cluster.state().brokers().node(4)).isEmpty();
+    }
+
+    @Test
+    void mirrorsAndSeveralNodesExcludeEachOther() {
+        assertRefused(cluster.apply(new MirrorCreated("m", Map.of())), Errors.INVALID_REQUEST, "one node");
+        TestCluster single = TestCluster.of(1);
+        assertThat(single.apply(new MirrorCreated("m", Map.of()))).isEmpty();
+        assertRefused(single.apply(new BrokerRegistered(TestCluster.node(2, 2, null), -1)), Errors.INVALID_REGISTRATION, "[m]");
+    }
+
+    private static void assertRefused(Optional<Refusal> refusal, Errors error, String text) {
+        assertThat(refusal.orElseThrow().errorCode()).isEqualTo(error.code());
+        assertThat(refusal.orElseThrow().message()).contains(text);
+    }
+}
