@@ -1,5 +1,10 @@
 package io.kagami.broker;
 
+import io.kagami.protocol.PrivateApi;
+import io.kagami.broker.core.cluster.SecurityState;
+import io.kagami.broker.core.cluster.Brokers;
+import io.kagami.broker.config.PeerConfig;
+import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.BrokerConfig.Listener;
 import io.kagami.broker.api.ApiVersionsHandler;
 import io.kagami.broker.api.Apis;
@@ -123,7 +128,8 @@ public final class Broker implements AutoCloseable {
     private final AtomicReference<String> missing = new AtomicReference<>("starting");
     private SocketServer server;
     private InetSocketAddress metricsAddress;
-    private Cluster cluster;
+    private volatile Cluster cluster;
+    private ClusterNetwork network;
     private BrokerSecurity security;
     private PartitionTable partitions;
     private volatile LogDirectory dataDirectories;
@@ -157,10 +163,11 @@ public final class Broker implements AutoCloseable {
     private void start() throws IOException {
         config.warnings().forEach(LOG::warn);
         security = begun(
-                "security", new BrokerSecurity(config, () -> cluster.image().security(), clock, registry));
+                "security", new BrokerSecurity(config, this::securityState, clock, registry));
         listen();
         missing.set("opening the metadata in " + config.metadataDir());
         MetadataDirectory.prepare(config);
+        startNetwork();
         cluster = begun(
                 "metadata",
                 RaftCluster.start(
@@ -203,6 +210,7 @@ public final class Broker implements AutoCloseable {
         Handler audited = new MirrorAudit(Apis.of(families(logs, moves, clocks))::apply, security.audit());
         Handler authorized = security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image) : audited;
         apis.set(new ClientQuotas(authorized, () -> cluster.image().security(), registry));
+        network.serve(authorized::handle);
         writePorts();
         server.start();
         missing.set(null);
@@ -273,6 +281,28 @@ public final class Broker implements AutoCloseable {
         }
     }
 
+    /** The controller listener accepts connections before the metadata log is open. */
+    private void startNetwork() throws IOException {
+        network = begun(
+                "cluster network",
+                ClusterNetwork.start(
+                        PeerConfig.of(config),
+                        security::openController,
+                        () -> cluster == null ? config.clusterId() : cluster.image().clusterId(),
+                        () -> cluster == null ? Brokers.NONE : cluster.image().brokers()));
+        server.expectBrokers(network::expectsPeers);
+    }
+
+    private Handler apiVersions() {
+        Handler versions = new ApiVersionsHandler(() -> cluster.image().clusterId(), config.nodeId());
+        return (request, session) ->
+                versions.handle(request, session).thenApply(response -> network.recognizePeer(request, session, response));
+    }
+
+    private SecurityState securityState() {
+        return cluster == null ? SecurityState.EMPTY : cluster.image().security();
+    }
+
     private Clocks clocks() {
         AwakeTime time = new AwakeTime(System::nanoTime);
         // on a thread that hears the clients whose deadlines it is for
@@ -304,7 +334,7 @@ public final class Broker implements AutoCloseable {
         List<Map<Short, Handler>> families = new ArrayList<>();
         families.add(Map.of(
                 ApiKeys.API_VERSIONS.id,
-                new ApiVersionsHandler(() -> cluster.image().clusterId(), config.nodeId()),
+                apiVersions(),
                 ApiKeys.PRODUCE.id,
                 new ProduceHandler(partitions, groups.transactions(), inflatedBytesMax, clock),
                 ApiKeys.FETCH.id,
@@ -321,6 +351,7 @@ public final class Broker implements AutoCloseable {
                 (Handler) directories::alter,
                 ApiKeys.DESCRIBE_QUORUM.id,
                 new QuorumHandler(cluster, this::advertised, clock)));
+        families.add(Map.of(PrivateApi.NODE_MESSAGES.key(), ClusterNetwork::refuseNodeMessages));
         families.add(groups.handlers());
         SecurityWriter securityWriter = new SecurityWriter(cluster, security.audit());
         families.add(SecurityApis.handlers(securityWriter, security.authorizer().isPresent()));

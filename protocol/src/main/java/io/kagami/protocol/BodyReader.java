@@ -1,5 +1,6 @@
 package io.kagami.protocol;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -73,6 +74,16 @@ final class BodyReader {
             charge(STRING_BYTES + 2L * Math.min(length, in.remaining()));
         }
         return in.readString(length);
+    }
+
+    /** A copy, which outlives the frame. */
+    ByteBuffer bytes() {
+        int length = in.readUnsignedVarint() - 1;
+        if (length < 0 || length > in.remaining()) {
+            throw new IllegalArgumentException(length + " bytes where " + in.remaining() + " remain");
+        }
+        charge((long) STRUCT_BYTES + length);
+        return ByteBuffer.wrap(in.readArray(length));
     }
 
     <T> List<T> list(Supplier<T> element) {

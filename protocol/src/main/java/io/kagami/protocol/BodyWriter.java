@@ -1,5 +1,6 @@
 package io.kagami.protocol;
 
+import java.nio.ByteBuffer;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
@@ -47,6 +48,12 @@ final class BodyWriter {
         byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
         varint(bytes.length + 1);
         out.writeBytes(bytes);
+    }
+
+    /** @param value backed by an array */
+    void byteString(ByteBuffer value) {
+        varint(value.remaining() + 1);
+        out.write(value.array(), value.arrayOffset() + value.position(), value.remaining());
     }
 
     /** The element writer of a structure ends with {@link #tags()}. */

@@ -1,11 +1,12 @@
 package io.kagami.protocol;
 
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Bodies of the private mirror RPCs as plain records (api keys in {@link PrivateApi}); {@link PrivateMessage} carries them on the wire.
+ * Bodies of the private RPCs as plain records (api keys in {@link PrivateApi}); {@link PrivateMessage} carries them on the wire.
  * Error codes are Kafka's where one exists, else those of {@link MirrorError}.
  */
 public final class MirrorMessages {
@@ -29,6 +30,22 @@ public final class MirrorMessages {
             return "AlterClusterMirrorRequest[mirror=" + mirror + ", changes=" + changes.keySet() + "]";
         }
     }
+
+    /**
+     * One-way messages from one node to another. Printing omits them, because metadata records hold credentials.
+     *
+     * @param clusterId the sender's, or null while it has none
+     * @param kind 0 for Raft, 1 for heartbeats
+     */
+    public record NodeMessagesRequest(String clusterId, short kind, List<ByteBuffer> messages) implements Body {
+        @Override
+        public String toString() {
+            return "NodeMessagesRequest[clusterId=" + clusterId + ", kind=" + kind + ", messages=" + messages.size() + "]";
+        }
+    }
+
+    /** @param clusterId the receiver's; null while it has none, or if the sender is not authorized */
+    public record NodeMessagesResponse(short errorCode, String errorMessage, String clusterId) implements Body {}
 
     public record DeleteClusterMirrorRequest(String mirror) implements Body {}
 

@@ -2,7 +2,7 @@ package io.kagami.protocol;
 
 import java.util.Locale;
 
-/** Api keys that Kafka has not assigned: the mirror RPCs. Version 0 only; flexible headers. */
+/** Api keys that Kafka has not assigned: the RPCs of mirrors and of the metadata quorum. Version 0 only; flexible headers. */
 public enum PrivateApi {
     CREATE_CLUSTER_MIRROR(10000),
     DELETE_CLUSTER_MIRROR(10001),
@@ -20,7 +20,9 @@ public enum PrivateApi {
     READ_MIRROR_OFFSETS(10012),
     BUMP_LEADER_EPOCHS(10013),
     /** From clients. As IncrementalAlterConfigs on a mirror, without Kafka's limit of 32,767 bytes per value. */
-    ALTER_CLUSTER_MIRROR(10014);
+    ALTER_CLUSTER_MIRROR(10014),
+    /** Between nodes, on the controller listener only. */
+    NODE_MESSAGES(10015);
 
     private static final PrivateApi[] VALUES = values();
 

@@ -1,5 +1,7 @@
 package io.kagami.protocol;
 
+import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
+import io.kagami.protocol.MirrorMessages.NodeMessagesRequest;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
@@ -43,6 +45,7 @@ final class PrivateBodies {
         return switch (api) {
             case CREATE_CLUSTER_MIRROR -> request ? CreateClusterMirrorRequest.class : MirrorResponse.class;
             case ALTER_CLUSTER_MIRROR -> request ? AlterClusterMirrorRequest.class : MirrorResponse.class;
+            case NODE_MESSAGES -> request ? NodeMessagesRequest.class : NodeMessagesResponse.class;
             case DELETE_CLUSTER_MIRROR -> request ? DeleteClusterMirrorRequest.class : MirrorResponse.class;
             case START_MIRROR_TOPICS,
                     STOP_MIRROR_TOPICS,
@@ -74,6 +77,10 @@ final class PrivateBodies {
             body = new CreateClusterMirrorRequest(in.string(), configs(in));
         } else if (type == AlterClusterMirrorRequest.class) {
             body = new AlterClusterMirrorRequest(in.string(), configs(in));
+        } else if (type == NodeMessagesRequest.class) {
+            body = new NodeMessagesRequest(in.nullableString(), in.int16(), in.list(in::bytes));
+        } else if (type == NodeMessagesResponse.class) {
+            body = new NodeMessagesResponse(in.int16(), in.nullableString(), in.nullableString());
         } else if (type == DeleteClusterMirrorRequest.class) {
             body = new DeleteClusterMirrorRequest(in.string());
         } else if (type == MirrorTopicsRequest.class) {
@@ -120,6 +127,14 @@ final class PrivateBodies {
         } else if (body instanceof AlterClusterMirrorRequest b) {
             out.string(b.mirror());
             configs(out, b.changes());
+        } else if (body instanceof NodeMessagesRequest b) {
+            out.nullableString(b.clusterId());
+            out.int16(b.kind());
+            out.list(b.messages(), out::byteString);
+        } else if (body instanceof NodeMessagesResponse b) {
+            out.int16(b.errorCode());
+            out.nullableString(b.errorMessage());
+            out.nullableString(b.clusterId());
         } else if (body instanceof DeleteClusterMirrorRequest b) {
             out.string(b.mirror());
         } else if (body instanceof MirrorTopicsRequest b) {

@@ -33,6 +33,8 @@ public final class BrokerSecurity implements AutoCloseable {
     private final AuditLoop auditWriter;
     private final AuditLog audit;
     private final Counter denials;
+    private final LoginContext context;
+    private final Optional<ListenerSecurityConfig> controller;
     private final Map<String, SecuredListener> listeners = new HashMap<>();
 
     /**
@@ -49,7 +51,8 @@ public final class BrokerSecurity implements AutoCloseable {
         this.auditWriter = new AuditLoop(config.auditLog());
         this.audit = new AuditLog(auditWriter, clock);
         this.denials = registry.counter("kagami.authorization.denials");
-        LoginContext context = new LoginContext(
+        this.controller = config.controller();
+        this.context = new LoginContext(
                 workers,
                 audit,
                 registry.counter("kagami.authentication.failures"),
@@ -84,6 +87,21 @@ public final class BrokerSecurity implements AutoCloseable {
 
     public Optional<Authorizer> authorizer() {
         return authorizer;
+    }
+
+    /**
+     * Loads the certificates and keys of the controller listener, which the configuration must have. Called once, at startup.
+     *
+     * @throws ConfigFault if they are unusable
+     */
+    public ConnectionSecurity openController(int requestBytesMax) {
+        ListenerSecurityConfig config = controller.orElseThrow();
+        if (config.isSecured()) {
+            listeners.put(
+                    config.name(),
+                    new SecuredListener(config, context.withRequestBytesMax(requestBytesMax), new Credentials()));
+        }
+        return of(config.name());
     }
 
     public ConnectionSecurity of(String listener) {

@@ -11,4 +11,8 @@ record LoginContext(
         Counter failures,
         InstantSource clock,
         int failureDelayMs,
-        int requestBytesMax) {}
+        int requestBytesMax) {
+    LoginContext withRequestBytesMax(int bytes) {
+        return new LoginContext(workers, audit, failures, clock, failureDelayMs, bytes);
+    }
+}

@@ -90,6 +90,7 @@ final class SecuredListener implements ConnectionSecurity, AutoCloseable {
         if (!config.usesSasl()) {
             return handlers;
         }
+        session.requireLogin();
         SaslSession sasl = new SaslSession(channel, session, this, context, login, handlers);
         pipeline.get(FrameDecoder.class).limit(config.frameBytesMax());
         pipeline.addBefore(CODEC_HANDLER, "sasl-gate", new SaslGate(sasl, config.frameBytesMax()));

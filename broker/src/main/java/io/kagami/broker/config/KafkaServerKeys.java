@@ -80,7 +80,7 @@ final class KafkaServerKeys {
         };
     }
 
-    /** For a TLS or SASL key that listeners do not read. Only plug-ins matter: the other keys configure a broker as the client of another. */
+    /** For a TLS or SASL key that listeners do not read. Only plug-ins matter: the other keys tune a broker as the client of another. */
     static Optional<String> pluginRefusal(String key, String value) {
         boolean plugin = Set.of(
                         "ssl.engine.factory.class",

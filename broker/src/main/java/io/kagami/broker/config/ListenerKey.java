@@ -13,6 +13,7 @@ import org.apache.kafka.common.config.ConfigDef;
 record ListenerKey(String key, String defaultValue, ValueRule rule, String doc) {
     static final String INTER_BROKER_MECHANISM = "sasl.mechanism.inter.broker.protocol";
     static final String CONTROLLER_MECHANISM = "sasl.mechanism.controller.protocol";
+    static final String HOST_NAME_CHECK = "ssl.endpoint.identification.algorithm";
 
     private static final ValueRule TEXT = ValueRule.any(ConfigDef.Type.STRING);
     private static final ValueRule SECRET = ValueRule.any(ConfigDef.Type.PASSWORD);
@@ -38,7 +39,7 @@ record ListenerKey(String key, String defaultValue, ValueRule rule, String doc) 
                     "ssl.truststore.location",
                     "",
                     TEXT,
-                    "File with the CAs of client certificates. Reloaded when it changes."),
+                    "File with the CAs of client and peer node certificates. Reloaded when it changes."),
             new ListenerKey(
                     "ssl.truststore.type", "JKS", TEXT, "JKS, PKCS12 or PEM. The format is detected from the content."),
             new ListenerKey("ssl.truststore.password", "", SECRET, "Password of a JKS or PKCS12 trust store."),
@@ -57,6 +58,12 @@ record ListenerKey(String key, String defaultValue, ValueRule rule, String doc) 
                     "DEFAULT",
                     TEXT,
                     "Rules that map the subject of a client certificate to a user name."),
+            new ListenerKey(HOST_NAME_CHECK, "https", TEXT, "Checks that a peer node's certificate has its advertised host name. An empty value skips the check."),
+            new ListenerKey("sasl.kerberos.service.name", "kafka", TEXT, "Service name in the Kerberos principals of peer nodes."),
+            new ListenerKey("sasl.oauthbearer.token.endpoint.url", "", TEXT, "Where this node gets the token for its peers: an https, http or file URL."),
+            new ListenerKey("sasl.oauthbearer.client.credentials.client.id", "", TEXT, "OAuth client ID of this node."),
+            new ListenerKey("sasl.oauthbearer.client.credentials.client.secret", "", SECRET, "OAuth client secret of this node."),
+            new ListenerKey("sasl.oauthbearer.scope", "", TEXT, "Scope that this node requests for its token."),
             new ListenerKey("ssl.protocol", "TLSv1.3", TEXT, "Highest TLS version."),
             new ListenerKey(
                     "ssl.enabled.protocols",

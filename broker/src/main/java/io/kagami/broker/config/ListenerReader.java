@@ -113,15 +113,19 @@ final class ListenerReader {
                                 + ListenerKey.CONTROLLER_MECHANISM + " to PLAIN, OAUTHBEARER or GSSAPI");
             }
             checkPeerMechanism(security, ListenerKey.CONTROLLER_MECHANISM);
-        } else if (!loopback(listener.address().host())) {
+        }
+        boolean unprotected = !security.isSecured()
+                || (!security.authenticates() && text.apply(BrokerKey.AUTHORIZER).isEmpty());
+        if (unprotected && !loopback(listener.address().host())) {
+            String exposure = "controller listener " + listener
+                    + (security.isSecured() ? " requires no client certificate" : " is plaintext")
+                    + ", so anyone who can reach it may pose as a node of the cluster";
             if (!Boolean.parseBoolean(text.apply(BrokerKey.ALLOW_PLAINTEXT))) {
                 throw fault.apply(
                         BrokerKey.LISTENERS,
-                        "controller listener " + listener + " is plaintext and reachable from other machines, so anyone"
-                                + " could change the cluster's metadata. Secure it, or set allow.plaintext=true to accept that");
+                        exposure + ". Use SASL_SSL or SSL with ssl.client.auth=required, or set allow.plaintext=true to accept that");
             }
-            warnings.accept("controller listener " + listener
-                    + " is plaintext: anyone who can reach it may pose as a node of the cluster");
+            warnings.accept(exposure);
         }
         if (controllerNames().size() > 1) {
             warnings.accept("Only the first listener in controller.listener.names is opened: " + listener);

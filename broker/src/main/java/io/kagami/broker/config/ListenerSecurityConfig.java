@@ -1,5 +1,7 @@
 package io.kagami.broker.config;
 
+import io.kagami.protocol.security.SecurityPolicy;
+import io.kagami.protocol.security.SecurityKeys;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.ServerTls;
 import java.util.HashMap;
@@ -53,6 +55,33 @@ public final class ListenerSecurityConfig {
         return wanted.isEmpty() || !usesSasl()
                 ? mechanisms().stream().findFirst().orElse("")
                 : wanted;
+    }
+
+    /** As in Kafka, a node is a client of its peers with the listener's own key store, trust store and JAAS entry. Loaded on first use. */
+    ClientSecurity peerLogin(String mechanismKey) {
+        return isSecured()
+                ? ClientSecurity.deferred(() -> clientConfigs(peerMechanism(mechanismKey)), SecurityPolicy.local())
+                : ClientSecurity.PLAINTEXT;
+    }
+
+    private Map<String, String> clientConfigs(String mechanism) {
+        Map<String, String> configs = new HashMap<>(Map.of(SecurityKeys.PROTOCOL, protocol.name));
+        if (usesTls()) {
+            configs.putAll(tls());
+            configs.put(ListenerKey.HOST_NAME_CHECK, value(null, ListenerKey.HOST_NAME_CHECK));
+        }
+        if (usesSasl()) {
+            configs.putAll(sasl(mechanism));
+            configs.put("sasl.mechanism", mechanism);
+            // Verifying the token is the peer's job.
+            configs.keySet().removeIf(key -> key.startsWith("sasl.oauthbearer.jwks."));
+        }
+        return configs;
+    }
+
+    /** Whether a client must present a password, token, ticket or certificate. */
+    boolean authenticates() {
+        return usesSasl() || (usesTls() && value(null, ServerTls.CLIENT_AUTH).equalsIgnoreCase("required"));
     }
 
     public String name() {

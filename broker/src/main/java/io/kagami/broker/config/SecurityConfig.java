@@ -1,5 +1,6 @@
 package io.kagami.broker.config;
 
+import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.core.security.Authorizer;
 import io.kagami.protocol.config.ConfigText;
@@ -18,6 +19,7 @@ import java.util.stream.Stream;
 /** The settings that secure the broker itself. None of them changes while it runs. */
 public record SecurityConfig(
         List<ListenerSecurityConfig> listeners,
+        Optional<ListenerSecurityConfig> controller,
         Optional<Authorizer> authorizer,
         int failedLoginDelayMs,
         Path auditLog) {
@@ -37,6 +39,15 @@ public record SecurityConfig(
                                         .orElseThrow(),
                                 file))
                         .toList(),
+                Optional.ofNullable(config.cluster().controllerListener())
+                        .map(listener -> new ListenerSecurityConfig(
+                                listener.name(),
+                                ListenerSecurityConfig.controllerProtocolOf(
+                                                listener.name(),
+                                                text.apply(BrokerKey.SECURITY_MAP),
+                                                text.apply(BrokerKey.LISTENERS))
+                                        .orElseThrow(),
+                                file)),
                 text.apply(BrokerKey.AUTHORIZER).isEmpty()
                         ? Optional.empty()
                         : Optional.of(new Authorizer(
@@ -44,6 +55,22 @@ public record SecurityConfig(
                                 Boolean.parseBoolean(text.apply(BrokerKey.ALLOW_IF_NO_ACL)))),
                 Integer.parseInt(text.apply(BrokerKey.FAILED_LOGIN_DELAY)),
                 auditLog.isEmpty() ? config.metadataDir().resolve("audit.log") : Path.of(auditLog));
+    }
+
+    /** How this node logs in to the controller listeners of its peers. */
+    ClientSecurity controllerLogin() {
+        return controller
+                .map(listener -> listener.peerLogin(ListenerKey.CONTROLLER_MECHANISM))
+                .orElse(ClientSecurity.PLAINTEXT);
+    }
+
+    /** How this broker logs in to the named listener of its peers. */
+    ClientSecurity interBrokerLogin(String name) {
+        return listeners.stream()
+                .filter(listener -> listener.name().equals(name))
+                .findFirst()
+                .map(listener -> listener.peerLogin(ListenerKey.INTER_BROKER_MECHANISM))
+                .orElse(ClientSecurity.PLAINTEXT);
     }
 
     private static Set<String> superUsers(String list) {
@@ -84,7 +111,7 @@ public record SecurityConfig(
      */
     Optional<String> dynamicRefusal(String key, String value) {
         ListenerKey.Name name = ListenerKey.Name.parse(key);
-        return listeners.stream()
+        return Stream.concat(listeners.stream(), controller.stream())
                 .filter(listener -> listener.isSecured()
                         && name.isTlsOrSasl()
                         && (name.listener() == null || listener.name().equalsIgnoreCase(name.listener())))

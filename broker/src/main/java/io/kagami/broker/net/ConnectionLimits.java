@@ -17,9 +17,13 @@ public final class ConnectionLimits {
         }
     }
 
+    /** Connections above the limits that may be logging in at one time, on a listener that other brokers use. */
+    static final int RESERVE = 64;
+
     private final Map<InetAddress, Integer> open = new HashMap<>();
     private Limits limits;
     private int all;
+    private int reserved;
 
     public ConnectionLimits(Limits limits) {
         this.limits = limits;
@@ -44,6 +48,19 @@ public final class ConnectionLimits {
         open.put(from, others + 1);
         all++;
         return Optional.empty();
+    }
+
+    /** Counts a connection against the reserve; false if that is used up. */
+    synchronized boolean enterReserve() {
+        if (reserved >= RESERVE) {
+            return false;
+        }
+        reserved++;
+        return true;
+    }
+
+    synchronized void leaveReserve() {
+        reserved--;
     }
 
     synchronized void leave(InetAddress from) {

@@ -1,5 +1,7 @@
 package io.kagami.broker.net;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.codec.FrameDecoder;
 import io.kagami.protocol.codec.ServerCodec;
@@ -20,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The handlers of one connection, in order: count bytes, watch idleness, cut frames (each within its time), decode requests, dispatch.
- * A connection above the limit is closed before it costs anything.
+ * A connection above the limit is closed before it costs anything, unless it may be that of another broker.
  */
 final class ConnectionPipeline extends ChannelInitializer<Channel> {
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionPipeline.class);
@@ -32,11 +34,13 @@ final class ConnectionPipeline extends ChannelInitializer<Channel> {
     private final ConnectionSecurity security;
     private final RequestObserver observer;
     private final ConnectionLimits limits;
+    private final BooleanSupplier brokersExpected;
     private final ChannelGroup connections;
     private final AtomicLong complained = new AtomicLong(System.nanoTime() - COMPLAIN_EVERY_NANOS);
 
     /**
      * @param limits of all listeners together
+     * @param brokersExpected whether other brokers connect to this listener
      * @param connections every accepted one is added, so that stopping can close it
      */
     ConnectionPipeline(
@@ -46,6 +50,7 @@ final class ConnectionPipeline extends ChannelInitializer<Channel> {
             ConnectionSecurity security,
             RequestObserver observer,
             ConnectionLimits limits,
+            BooleanSupplier brokersExpected,
             ChannelGroup connections) {
         this.options = options;
         this.handlers = handlers;
@@ -53,6 +58,7 @@ final class ConnectionPipeline extends ChannelInitializer<Channel> {
         this.security = security;
         this.observer = observer;
         this.limits = limits;
+        this.brokersExpected = brokersExpected;
         this.connections = connections;
     }
 
@@ -64,16 +70,33 @@ final class ConnectionPipeline extends ChannelInitializer<Channel> {
         }
         InetAddress from = peer.getAddress();
         Optional<String> refusal = limits.enter(from);
-        if (refusal.isPresent()) {
+        Runnable refuse = () -> {
             observer.refusedConnection();
-            complain(channel, refusal.get());
+            complain(channel, refusal.orElseThrow());
+        };
+        boolean reserved = refusal.isPresent();
+        if (reserved && !(brokersExpected.getAsBoolean() && limits.enterReserve())) {
+            refuse.run();
             channel.close();
             return;
         }
         connections.add(channel);
         observer.connections(1);
+        Session session = new Session(peer, listener, channel.eventLoop());
+        AtomicBoolean counted = new AtomicBoolean(true);
+        Runnable leave = () -> {
+            if (!counted.getAndSet(false)) {
+                return;
+            }
+            if (reserved) {
+                limits.leaveReserve();
+            } else {
+                limits.leave(from);
+            }
+        };
+        session.onRecognized(leave);
         channel.closeFuture().addListener(closed -> {
-            limits.leave(from);
+            leave.run();
             observer.connections(-1);
         });
         FrameDecoder frames = new FrameDecoder(options.requestBytesMax());
@@ -87,11 +110,12 @@ final class ConnectionPipeline extends ChannelInitializer<Channel> {
                 .addLast("frames", frames)
                 .addLast("deadline-frames", deadline.after())
                 .addLast(ConnectionSecurity.CODEC_HANDLER, new ServerCodec());
-        Session session = new Session(peer, listener, channel.eventLoop());
+        BiFunction<Request, Session, CompletionStage<ApiMessage>> admitted =
+                reserved ? new ReservedConnection(channel, session, handlers, refuse) : handlers;
         channel.pipeline()
                 .addLast(
                         "dispatcher",
-                        new RequestDispatcher(security.secure(channel, session, handlers), session, observer));
+                        new RequestDispatcher(security.secure(channel, session, admitted), session, observer));
         if (channel.pipeline().get(ConnectionSecurity.TLS_HANDLER) == null) {
             frames.receiveInPlace(channel);
         }

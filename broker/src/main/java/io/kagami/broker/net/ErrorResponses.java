@@ -1,5 +1,6 @@
 package io.kagami.broker.net;
 
+import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
@@ -72,6 +73,7 @@ public final class ErrorResponses {
             case READ_MIRROR_STATES -> new ReadMirrorStatesResponse(code, message, List.of());
             case READ_MIRROR_OFFSETS -> new ReadMirrorOffsetsResponse(code, message, List.of());
             case WRITE_MIRROR_STATES, BUMP_LEADER_EPOCHS -> new PartitionEpochsResponse(code, message, List.of());
+            case NODE_MESSAGES -> new NodeMessagesResponse(code, message, null);
             default -> new MirrorResponse(code, message, List.of(), List.of());
         };
     }

@@ -1,5 +1,6 @@
 package io.kagami.broker.net;
 
+import java.util.function.BooleanSupplier;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -17,6 +18,7 @@ final class PacedAccept extends ChannelInboundHandlerAdapter {
     private static final long COMPLAIN_EVERY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final ConnectionRate rate;
+    private final BooleanSupplier exempt;
     private final DescriptorRoom descriptors;
     private final RequestObserver observer;
     private long complained = System.nanoTime() - COMPLAIN_EVERY_NANOS;
@@ -25,10 +27,12 @@ final class PacedAccept extends ChannelInboundHandlerAdapter {
 
     /**
      * @param rate of all listeners together
+     * @param exempt whether the rate does not apply to this listener
      * @param descriptors of the process
      */
-    PacedAccept(ConnectionRate rate, DescriptorRoom descriptors, RequestObserver observer) {
+    PacedAccept(ConnectionRate rate, BooleanSupplier exempt, DescriptorRoom descriptors, RequestObserver observer) {
         this.rate = rate;
+        this.exempt = exempt;
         this.descriptors = descriptors;
         this.observer = observer;
     }
@@ -46,7 +50,7 @@ final class PacedAccept extends ChannelInboundHandlerAdapter {
             }
             return;
         }
-        long wait = rate.admit(now);
+        long wait = exempt.getAsBoolean() ? 0 : rate.admit(now);
         if (wait == 0) {
             listener.fireChannelRead(accepted);
             return;

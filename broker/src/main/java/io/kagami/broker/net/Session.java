@@ -19,6 +19,9 @@ public final class Session {
     private volatile boolean closed;
     private volatile String user = ANONYMOUS;
     private volatile Supplier<Access> access = () -> Access.UNRESTRICTED;
+    private volatile boolean loginPending;
+    private volatile boolean broker;
+    private volatile Runnable onRecognized = () -> {};
     private volatile boolean throttled;
     private long throttledUntilNanos;
 
@@ -75,6 +78,33 @@ public final class Session {
 
     public void authenticate(String name) {
         user = name;
+        loginPending = false;
+    }
+
+    /** Called for a connection that must log in with SASL. */
+    public void requireLogin() {
+        loginPending = true;
+    }
+
+    public boolean loginPending() {
+        return loginPending;
+    }
+
+    /** Whether the client is another broker of this cluster, to which neither quotas nor connection limits apply. */
+    public boolean isBroker() {
+        return broker;
+    }
+
+    /** On the connection's I/O thread. */
+    public void recognizeAsBroker() {
+        if (!broker && !closed) {
+            broker = true;
+            onRecognized.run();
+        }
+    }
+
+    void onRecognized(Runnable action) {
+        onRecognized = action;
     }
 
     /** What the client may do according to the current ACLs. */

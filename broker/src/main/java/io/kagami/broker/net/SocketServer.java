@@ -1,5 +1,7 @@
 package io.kagami.broker.net;
 
+import java.util.function.Predicate;
+import java.util.function.BooleanSupplier;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.Transports;
 import io.netty.bootstrap.ServerBootstrap;
@@ -43,6 +45,8 @@ public final class SocketServer implements AutoCloseable {
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
     private final int loops;
     private volatile int threads;
+    private volatile int listenerCount;
+    private volatile Predicate<String> brokersExpected = listener -> false;
 
     public SocketServer(
             SocketOptions options,
@@ -52,16 +56,57 @@ public final class SocketServer implements AutoCloseable {
             BiFunction<Request, Session, CompletionStage<ApiMessage>> handlers,
             Function<String, ConnectionSecurity> security,
             RequestObserver observer) {
+        this("netty", options, limits, rate, threads, threadsMax(threads), handlers, security, observer);
+    }
+
+    private SocketServer(
+            String name,
+            SocketOptions options,
+            ConnectionLimits limits,
+            ConnectionRate rate,
+            int threads,
+            int loops,
+            BiFunction<Request, Session, CompletionStage<ApiMessage>> handlers,
+            Function<String, ConnectionSecurity> security,
+            RequestObserver observer) {
         this.security = security;
         this.options = options;
         this.limits = limits;
         this.rate = rate;
         this.handlers = handlers;
         this.observer = observer;
-        this.accept = Transports.newGroup(1, "netty-accept");
+        this.accept = Transports.newGroup(1, name + "-accept");
         this.threads = threads;
-        this.loops = threadsMax(threads);
-        this.io = Transports.newGroup(loops, "netty-io", () -> this.threads);
+        this.loops = loops;
+        this.io = Transports.newGroup(loops, name + "-io", () -> this.threads);
+    }
+
+    /** A server with one I/O thread, to which the limits of client connections do not apply. */
+    public static SocketServer dedicated(
+            String name,
+            SocketOptions options,
+            BiFunction<Request, Session, CompletionStage<ApiMessage>> handlers,
+            ConnectionSecurity security,
+            RequestObserver observer) {
+        int unlimited = Integer.MAX_VALUE;
+        return new SocketServer(
+                name,
+                options,
+                new ConnectionLimits(new ConnectionLimits.Limits(unlimited, unlimited, Map.of())),
+                new ConnectionRate(unlimited),
+                1,
+                1,
+                handlers,
+                listener -> security,
+                observer);
+    }
+
+    /**
+     * Names the listener that other brokers use. Brokers are admitted there above the connection limits. As in Kafka, it is exempt from the
+     * connection creation rate unless it is the only listener.
+     */
+    public void expectBrokers(Predicate<String> onListener) {
+        brokersExpected = onListener;
     }
 
     /** How many I/O threads a server that began with this many can be told to have. */
@@ -103,8 +148,9 @@ public final class SocketServer implements AutoCloseable {
     }
 
     private Channel listen(String listener, InetSocketAddress address) throws IOException {
+        BooleanSupplier brokers = () -> brokersExpected.test(listener);
         ConnectionPipeline pipeline = new ConnectionPipeline(
-                options, handlers, listener, security.apply(listener), observer, limits, connections);
+                options, handlers, listener, security.apply(listener), observer, limits, brokers, connections);
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(accept, io)
                 .channel(Transports.serverChannel())
@@ -116,7 +162,7 @@ public final class SocketServer implements AutoCloseable {
                 .childOption(
                         ChannelOption.WRITE_BUFFER_WATER_MARK,
                         new WriteBufferWaterMark(options.outputBytesMax() / 2, options.outputBytesMax()))
-                .handler(new PacedAccept(rate, descriptors, observer))
+                .handler(new PacedAccept(rate, () -> listenerCount > 1 && brokers.getAsBoolean(), descriptors, observer))
                 .childHandler(pipeline);
         if (options.sendBufferBytes() > 0) {
             bootstrap.childOption(ChannelOption.SO_SNDBUF, options.sendBufferBytes());
@@ -144,6 +190,7 @@ public final class SocketServer implements AutoCloseable {
         for (Map.Entry<String, InetSocketAddress> each : tried.entrySet()) {
             listeners.put(each.getKey(), listen(each.getKey(), each.getValue()));
         }
+        listenerCount = listeners.size();
         listeners.values().forEach(each -> each.config().setAutoRead(true));
     }
 

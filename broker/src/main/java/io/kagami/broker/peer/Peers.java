@@ -11,7 +11,7 @@ public interface Peers {
 
     /**
      * Sends a request whose response has no records. Each API has its own connection, because responses are ordered. Fails if the broker is
-     * unknown, unreachable or silent for the request timeout; the request may then have been handled.
+     * unknown, unreachable or silent for the request timeout; the request may then have been handled. It must not be changed afterwards.
      */
     CompletionStage<ApiMessage> request(int broker, ApiMessage request);
 }

@@ -53,7 +53,7 @@ public final class ClientQuotas implements Handler {
     @Override
     public CompletionStage<ApiMessage> handle(Request request, Session session) {
         Map<QuotaEntity, Map<String, String>> quotas = state.get().quotas();
-        if (quotas.isEmpty() || request.api().key() == ApiKeys.API_VERSIONS.id) {
+        if (quotas.isEmpty() || session.isBroker() || request.api().key() == ApiKeys.API_VERSIONS.id) {
             return next.handle(request, session);
         }
         String clientId = Objects.requireNonNullElse(request.header().clientId(), "");

@@ -66,6 +66,7 @@ final class MirrorGuards {
                     RECOVER_MIRROR_TOPICS ->
                 Guard.single(ALTER, CLUSTER_MIRROR, MirrorTopicsRequest.class, MirrorTopicsRequest::mirror);
             case LIST_CLUSTER_MIRRORS -> Guard.IN_HANDLER;
+            case NODE_MESSAGES -> Guard.OPEN; // refused on all listeners but the controller listener, which checks it
             case DESCRIBE_CLUSTER_MIRRORS -> MirrorGuards::describe;
             case READ_MIRROR_LEDGER -> MirrorGuards::readLedger;
             case READ_MIRROR_STATES, WRITE_MIRROR_STATES, READ_MIRROR_OFFSETS, BUMP_LEADER_EPOCHS ->

@@ -69,6 +69,7 @@ public final class MirrorAudit implements Handler {
                         READ_MIRROR_LEDGER,
                         READ_MIRROR_STATES,
                         READ_MIRROR_OFFSETS,
+                        NODE_MESSAGES,
                         BUMP_LEADER_EPOCHS -> null;
             };
         }

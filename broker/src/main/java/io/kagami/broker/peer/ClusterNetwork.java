@@ -1,0 +1,168 @@
+package io.kagami.broker.peer;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import org.apache.kafka.common.protocol.ApiMessage;
+import io.kagami.broker.net.Session;
+import io.kagami.protocol.Request;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import io.kagami.broker.BrokerConfig.Listener;
+import io.kagami.broker.ConfigFault;
+import io.kagami.broker.core.cluster.Brokers;
+import io.kagami.broker.net.ConnectionSecurity;
+import io.kagami.broker.net.ErrorResponses;
+import io.kagami.broker.net.RequestObserver;
+import io.kagami.broker.net.SocketOptions;
+import io.kagami.broker.net.SocketServer;
+import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.security.SecurityFault;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The network between the nodes: the controller listener with its channel, and the connections to other brokers. The controller listener has
+ * its own thread, so that client traffic delays neither elections nor heartbeats. Without that listener nothing is started before its first use.
+ */
+public final class ClusterNetwork implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterNetwork.class);
+    private static final int REQUEST_BYTES_MAX = ControllerChannel.MESSAGE_BYTES_MAX + (64 << 10);
+    private static final long IDLE_MS = TimeUnit.MINUTES.toMillis(10);
+
+    private final PeerSettings settings;
+    private final Supplier<Brokers> brokers;
+    private final NettyPeers peers;
+    private final NettyControllerChannel channel;
+    private final ControllerApis apis;
+    private SocketServer server;
+    private String controllerAddress = "";
+
+    private ClusterNetwork(PeerSettings settings, Supplier<String> clusterId, Supplier<Brokers> brokers) {
+        this.settings = settings;
+        this.brokers = brokers;
+        this.peers = new NettyPeers(settings, clusterId, brokers);
+        this.channel = new NettyControllerChannel(settings, clusterId);
+        this.apis = new ControllerApis(settings, clusterId, channel::deliver);
+    }
+
+    /**
+     * Opens the controller listener, which needs no metadata. A standalone node that cannot open it logs a warning and runs without it.
+     *
+     * @param security loads the TLS and SASL settings of the controller listener, for a maximum request size
+     * @param clusterId null while it is unknown
+     * @throws IOException if the controller listener cannot be bound
+     * @throws ConfigFault if its certificates or this node's credentials are unusable
+     */
+    public static ClusterNetwork start(
+            PeerSettings settings,
+            IntFunction<ConnectionSecurity> security,
+            Supplier<String> clusterId,
+            Supplier<Brokers> brokers)
+            throws IOException {
+        ClusterNetwork network = new ClusterNetwork(settings, clusterId, brokers);
+        if (settings.controllerListener() != null) {
+            try {
+                network.listen(settings.controllerListener(), security.apply(REQUEST_BYTES_MAX));
+            } catch (IOException | ConfigFault e) {
+                if (!settings.standalone()) {
+                    throw e;
+                }
+                LOG.warn("{}. The controller listener is not opened, so no other node can join", e.getMessage());
+            }
+        }
+        return network;
+    }
+
+    private void listen(Listener listener, ConnectionSecurity security) throws IOException {
+        checkLogin(listener.name(), settings.controllerLogin());
+        checkLogin(settings.interBrokerListener(), settings.interBrokerLogin());
+        SocketServer opened = SocketServer.dedicated(
+                "controller",
+                new SocketOptions(REQUEST_BYTES_MAX, IDLE_MS, -1, -1),
+                apis::handle,
+                security,
+                RequestObserver.NONE);
+        try {
+            int port = opened.bind(
+                            listener.name(),
+                            listener.address().host(),
+                            listener.address().port())
+                    .getPort();
+            opened.start();
+            controllerAddress = settings.controllerAddress().replaceFirst(":0$", ":" + port);
+        } catch (IOException | RuntimeException e) {
+            opened.close();
+            throw e;
+        }
+        server = opened;
+        LOG.info("Controller listener {} is open, advertised as {}", listener, controllerAddress);
+    }
+
+    private static void checkLogin(String listener, ClientSecurity login) {
+        try {
+            login.prepare();
+        } catch (SecurityFault e) {
+            throw new ConfigFault(
+                    "listener " + listener + ": this node cannot log in to other nodes: " + e.getMessage(), e);
+        }
+    }
+
+    public Peers peers() {
+        return peers;
+    }
+
+    public ControllerChannel channel() {
+        return channel;
+    }
+
+    /** The advertised "host:port" of the controller listener, or "" if none is open. */
+    public String controllerAddress() {
+        return controllerAddress;
+    }
+
+    /**
+     * Adds DescribeQuorum, DescribeCluster, AddRaftVoter and RemoveRaftVoter to the controller listener. Call it when the ACLs are loaded.
+     *
+     * @param handler authorizes and handles those requests
+     */
+    public void serve(BiFunction<Request, Session, CompletionStage<ApiMessage>> handler) {
+        apis.serve(handler);
+    }
+
+    /** Whether other brokers connect to this listener. */
+    public boolean expectsPeers(String listener) {
+        return listener.equals(settings.interBrokerListener()) && !brokers.get().singleNode();
+    }
+
+    /** Follows an ApiVersions exchange on a broker's listener, and exempts another broker from connection limits and quotas. */
+    public ApiMessage recognizePeer(Request request, Session session, ApiMessage response) {
+        if (session.listener().equals(settings.interBrokerListener())
+                && PeerHandshake.proves(request, response, session)) {
+            session.recognizeAsBroker();
+        }
+        return response;
+    }
+
+    /** The handler of NodeMessages on a broker's listeners. */
+    public static CompletionStage<ApiMessage> refuseNodeMessages(Request request, Session session) {
+        return completedFuture(ErrorResponses.of(
+                request,
+                Errors.INVALID_REQUEST,
+                "listener " + session.listener() + " is not a controller listener; controller.quorum.voters and"
+                        + " controller.quorum.bootstrap.servers must list the ports of controller listeners"));
+    }
+
+    @Override
+    public void close() {
+        peers.close();
+        channel.close();
+        if (server != null) {
+            server.close();
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package io.kagami.broker.peer;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** One-way messages between the controller listeners of the nodes. An address is an advertised "host:port". Thread-safe; nothing blocks. */
+public interface ControllerChannel {
+    /** 8 MiB of payload, with room for the sender's own header. */
+    int MESSAGE_BYTES_MAX = (8 << 20) + (64 << 10);
+
+    /** Each kind has its own connection, so a snapshot does not delay a heartbeat. The ordinal is sent on the wire. */
+    enum Kind {
+        RAFT,
+        HEARTBEAT
+    }
+
+    /**
+     * Delivers the message at most once. It is dropped if the peer is unreachable, refuses it, or the queue for that peer is full. Messages of
+     * one address and kind arrive in order, except that those of a connection that timed out may still arrive later.
+     *
+     * @param message must not be changed afterwards
+     * @throws IllegalArgumentException if the message exceeds {@link #MESSAGE_BYTES_MAX}
+     */
+    void send(String address, Kind kind, byte[] message);
+
+    /** Sets the receiver of a kind; earlier messages are dropped. It is called on one network thread and must not block. */
+    void receive(Kind kind, Consumer<byte[]> receiver);
+
+    /** Why the latest delivery to this address failed, with the remedy. Empty after a success, or if none was tried recently. */
+    Optional<String> problem(String address);
+
+    /** The problems of all addresses, ordered by address. */
+    List<String> problems();
+
+    /** The cluster ID of the node at this address, if the latest delivery failed because it differs from this node's. */
+    Optional<String> foreignCluster(String address);
+}

@@ -1,0 +1,100 @@
+package io.kagami.broker.peer;
+
+import io.kagami.broker.peer.PeerProblems.Problem;
+import io.kagami.protocol.client.AdvertisedHosts;
+import io.kagami.protocol.client.ClientOptions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Routes outgoing messages to one {@link ControllerLink} per address and kind, and incoming ones to their receivers. */
+final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(NettyControllerChannel.class);
+
+    /** A peer responds without waiting for anything, so a longer silence means a dead process or a broken route. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    private static final Duration IDLE = Duration.ofMinutes(5);
+    private static final int RESPONSE_BYTES_MAX = 1 << 20;
+
+    private record Route(String address, Kind kind) {}
+
+    private final ClientOptions options;
+    private final Supplier<String> clusterId;
+    private final LazyEventLoops loops = new LazyEventLoops(1, "controller-client");
+    private final PeerProblems problems = new PeerProblems(System::nanoTime);
+    private final Map<Route, ControllerLink> links = new ConcurrentHashMap<>();
+    private final Map<Kind, Consumer<byte[]>> receivers = new ConcurrentHashMap<>();
+
+    NettyControllerChannel(PeerSettings settings, Supplier<String> clusterId) {
+        this.clusterId = clusterId;
+        this.options = new ClientOptions(
+                List.of(),
+                "kagami-node-" + settings.nodeId(),
+                TIMEOUT,
+                TIMEOUT,
+                -1,
+                RESPONSE_BYTES_MAX,
+                IDLE,
+                AdvertisedHosts.ANY,
+                settings.controllerLogin(),
+                TIMEOUT);
+    }
+
+    @Override
+    public void send(String address, Kind kind, byte[] message) {
+        if (message.length > MESSAGE_BYTES_MAX) {
+            throw new IllegalArgumentException(
+                    "a message of " + message.length + " bytes exceeds the limit of " + MESSAGE_BYTES_MAX);
+        }
+        try {
+            links.computeIfAbsent(
+                            new Route(address, kind),
+                            route -> new ControllerLink(
+                                    address, kind, options, loops.get().next(), clusterId, problems))
+                    .offer(message);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("Dropping a {} message to {}: this node is shutting down", kind, address);
+        }
+    }
+
+    @Override
+    public void receive(Kind kind, Consumer<byte[]> receiver) {
+        receivers.put(kind, receiver);
+    }
+
+    void deliver(Kind kind, byte[] message) {
+        Consumer<byte[]> receiver = receivers.get(kind);
+        if (receiver != null) {
+            receiver.accept(message);
+        }
+    }
+
+    @Override
+    public Optional<String> problem(String address) {
+        return problems.of(address).map(Problem::text);
+    }
+
+    @Override
+    public List<String> problems() {
+        return problems.all();
+    }
+
+    @Override
+    public Optional<String> foreignCluster(String address) {
+        return problems.of(address).map(Problem::foreignCluster);
+    }
+
+    @Override
+    public void close() {
+        loops.close();
+        options.security().logOut();
+    }
+}

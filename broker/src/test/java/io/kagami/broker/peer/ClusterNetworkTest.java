@@ -1,0 +1,302 @@
+package io.kagami.broker.peer;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kagami.broker.ConfigFault;
+import io.kagami.broker.net.ConnectionLimits;
+import io.kagami.broker.peer.ControllerChannel.Kind;
+import io.kagami.protocol.Transports;
+import io.kagami.protocol.client.ClientOptions;
+import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.client.HostPort;
+import io.kagami.protocol.client.NettyConnection;
+import io.kagami.protocol.client.Reply;
+import io.netty.channel.EventLoopGroup;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeQuorumRequestData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ClusterNetworkTest {
+    private static final String AUTHORIZER =
+            "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+
+    @TempDir
+    static Path dir;
+
+    private final List<TestNode> nodes = new ArrayList<>();
+    private final EventLoopGroup clients = Transports.newGroup(1, "test-client");
+
+    /** One self-signed certificate is the key and the trust of all nodes. */
+    @BeforeAll
+    static void createKeyStore() throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
+                "-keystore",
+                dir.resolve("node.p12").toString()));
+        command.addAll(List.of(
+                "-genkeypair -keyalg EC -storepass secret -dname CN=node -ext san=ip:127.0.0.1".split(" ")));
+        assertThat(new ProcessBuilder(command).start().waitFor()).isZero();
+    }
+
+    @AfterEach
+    void close() {
+        nodes.forEach(TestNode::close);
+        clients.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    }
+
+    private TestNode node(int id, String... settings) throws IOException {
+        TestNode node = new TestNode(dir, id, settings);
+        nodes.add(node);
+        return node;
+    }
+
+    private static String secured(String protocol) {
+        return String.join(
+                "\n",
+                "listener.security.protocol.map=BROKER:" + protocol + ",CONTROLLER:" + protocol,
+                "ssl.keystore.location=" + dir.resolve("node.p12"),
+                "ssl.keystore.password=secret",
+                "ssl.truststore.location=" + dir.resolve("node.p12"),
+                "ssl.truststore.password=secret",
+                "ssl.client.auth=required",
+                "sasl.enabled.mechanisms=PLAIN",
+                login("hunter2"),
+                AUTHORIZER,
+                "super.users=User:node;User:CN=node");
+    }
+
+    private static String login(String password) {
+        return "sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username=\"node\""
+                + " password=\"" + password + "\" user_node=\"hunter2\";";
+    }
+
+    private static void await(BooleanSupplier condition) {
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(30))
+                .pollInterval(Duration.ofMillis(10))
+                .until(condition::getAsBoolean);
+    }
+
+    private static String problemOfSending(TestNode sender, String address) {
+        sender.send(address, "lost");
+        await(() -> sender.channel().problem(address).isPresent());
+        return sender.channel().problem(address).orElseThrow();
+    }
+
+    private static void sendUntilDelivered(TestNode sender, TestNode receiver) {
+        await(() -> {
+            sender.send(receiver.address(), "again");
+            return receiver.received.contains("again")
+                    && sender.channel().problems().isEmpty();
+        });
+    }
+
+    private static CompletableFuture<ApiMessage> request(TestNode sender, int broker, String text) {
+        return sender.network.peers().request(broker, describe(text)).toCompletableFuture();
+    }
+
+    private static ApiMessage describe(String group) {
+        return new DescribeGroupsRequestData().setGroups(List.of(group));
+    }
+
+    private Connection client(String address) {
+        Duration timeout = Duration.ofSeconds(30);
+        return NettyConnection.connect(
+                        new ClientOptions(List.of(address), "test", timeout, timeout, -1, 1 << 20),
+                        HostPort.parse(address, -1),
+                        clients)
+                .join();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PLAINTEXT,User:ANONYMOUS", "SSL,User:CN=node", "SASL_SSL,User:node", "SASL_PLAINTEXT,User:node"})
+    void messagesAndRequestsArriveInOrder(String protocol, String principal) throws IOException {
+        String settings = protocol.equals("PLAINTEXT") ? "" : secured(protocol);
+        TestNode sender = node(1, settings);
+        TestNode receiver = node(2, settings);
+        List<String> texts = IntStream.range(0, 500).mapToObj(Integer::toString).toList();
+        AtomicInteger largest = new AtomicInteger();
+        receiver.channel().receive(Kind.HEARTBEAT, message -> largest.set(message.length));
+
+        texts.forEach(text -> sender.send(receiver.address(), text));
+        sender.channel().send(receiver.address(), Kind.HEARTBEAT, new byte[ControllerChannel.MESSAGE_BYTES_MAX]);
+        await(() -> receiver.received.size() == texts.size() && largest.get() == ControllerChannel.MESSAGE_BYTES_MAX);
+        assertThat(receiver.received).isEqualTo(texts);
+        assertThat(sender.channel().problems()).isEmpty();
+
+        sender.register(2, receiver.brokerPort);
+        texts.stream().map(text -> request(sender, 2, text)).toList().forEach(CompletableFuture::join);
+        assertThat(receiver.served)
+                .isEqualTo(texts.stream()
+                        .map(text -> new TestNode.Served(describe(text), principal, true))
+                        .toList());
+    }
+
+    @Test
+    void aWrongPasswordIsExplainedAndNotPrinted() throws IOException {
+        TestNode sender = node(1, secured("SASL_SSL"), login("canary"));
+        TestNode receiver = node(2, secured("SASL_SSL"));
+        assertThat(problemOfSending(sender, receiver.address()))
+                .contains(receiver.address(), "authentication failed", "sasl.jaas.config")
+                .doesNotContain("canary");
+        sender.register(2, receiver.brokerPort);
+        assertThatThrownBy(request(sender, 2, "g")::join).hasMessageContaining("authentication failed");
+        assertThat(receiver.received).isEmpty();
+    }
+
+    @Test
+    void aPeerWithoutClusterActionIsRefusedAndTreatedAsAClient() throws IOException {
+        TestNode sender = node(1, secured("SSL"));
+        TestNode receiver = node(2, secured("SSL"), "super.users=User:other");
+        assertThat(problemOfSending(sender, receiver.address())).contains("User:CN=node", "super.users");
+        assertThat(receiver.received).isEmpty();
+        sender.register(2, receiver.brokerPort);
+        request(sender, 2, "g").join();
+        assertThat(receiver.served).singleElement().matches(served -> !served.broker());
+    }
+
+    @Test
+    void onlySuperUsersPassUntilTheAclsAreLoaded() throws IOException {
+        TestNode sender = node(1);
+        TestNode receiver = node(2, AUTHORIZER, "allow.everyone.if.no.acl.found=true");
+        assertThat(problemOfSending(sender, receiver.address())).contains("User:ANONYMOUS", "super.users");
+        receiver.network.serve((request, session) -> completedFuture(new DescribeQuorumResponseData()));
+        sendUntilDelivered(sender, receiver);
+    }
+
+    @Test
+    void anotherClusterGetsNothingButANodeWithoutAClusterIdDoes() throws IOException {
+        TestNode sender = node(1);
+        TestNode receiver = node(2);
+        receiver.clusterId.set("other");
+        assertThat(problemOfSending(sender, receiver.address())).contains("cluster other", "cluster c", "cluster.id");
+        assertThat(sender.channel().foreignCluster(receiver.address())).contains("other");
+        assertThat(receiver.received).isEmpty();
+
+        sender.clusterId.set(null);
+        sendUntilDelivered(sender, receiver);
+        assertThat(sender.channel().foreignCluster(receiver.address())).isEmpty();
+    }
+
+    @Test
+    void aBrokerMustBeTheExpectedNodeOfThisCluster() throws IOException {
+        TestNode sender = node(1);
+        TestNode receiver = node(2);
+        assertThatThrownBy(request(sender, 2, "g")::join).hasMessageContaining("not registered");
+        sender.register(3, receiver.brokerPort);
+        assertThatThrownBy(request(sender, 3, "g")::join).hasMessageContaining("is not node 3 of cluster c");
+        sender.register(2, receiver.brokerPort);
+        receiver.clusterId.set("other");
+        assertThatThrownBy(request(sender, 2, "g")::join).hasMessageContaining("is not node 2 of cluster c");
+        assertThat(receiver.served).isEmpty();
+    }
+
+    @Test
+    void bothKindsOfConnectionFollowARestartedPeer() throws IOException {
+        TestNode sender = node(1);
+        TestNode first = node(2);
+        sendUntilDelivered(sender, first);
+        sender.register(2, first.brokerPort);
+        request(sender, 2, "g").join();
+        nodes.remove(first);
+        first.close();
+        assertThat(problemOfSending(sender, first.address())).contains(first.address());
+
+        TestNode second = node(2, "listeners=BROKER://127.0.0.1:0,CONTROLLER://" + first.address());
+        sendUntilDelivered(sender, second);
+        assertThat(second.received).doesNotContain("lost");
+        sender.register(2, second.brokerPort);
+        request(sender, 2, "g").join();
+        assertThat(second.served).hasSize(1);
+    }
+
+    @Test
+    void aSilentPeerTimesOut() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            assertThat(problemOfSending(node(1), "127.0.0.1:" + silent.getLocalPort()))
+                    .contains("timed out");
+        }
+    }
+
+    @Test
+    void aBrokersListenerRefusesNodeMessages() throws IOException {
+        TestNode receiver = node(2);
+        assertThat(problemOfSending(node(1), "127.0.0.1:" + receiver.brokerPort))
+                .contains("BROKER is not a controller listener");
+        assertThat(problemOfSending(receiver, "no-port")).contains("is not host:port");
+    }
+
+    @Test
+    void theControllerListenerServesOnlyTheQuorumApisAndOnlyOnceItHasTheirHandler() throws IOException {
+        TestNode node = node(1);
+        assertThatThrownBy(client(node.address()).send(new DescribeQuorumRequestData())::join)
+                .hasMessageContaining("closed by the peer");
+        node.network.serve((request, session) -> completedFuture(new DescribeQuorumResponseData()));
+        try (Connection admin = client(node.address());
+                Reply reply = admin.send(new DescribeQuorumRequestData()).join()) {
+            assertThat(reply.body()).isInstanceOf(DescribeQuorumResponseData.class);
+            assertThat(admin.version(ApiKeys.METADATA.id)).isEmpty();
+        }
+    }
+
+    @Test
+    void brokersAreAdmittedAboveTheConnectionLimitAndDoNotCountTowardsIt() throws IOException {
+        TestNode sender = node(1);
+        TestNode receiver = node(2);
+        String address = "127.0.0.1:" + receiver.brokerPort;
+        sender.register(2, receiver.brokerPort);
+        receiver.register(1, sender.brokerPort);
+        receiver.register(2, receiver.brokerPort);
+        receiver.limits.set(new ConnectionLimits.Limits(1, 1, Map.of()));
+
+        request(sender, 2, "first broker").join();
+        client(address).send(describe("client")).join().close();
+        assertThatThrownBy(client(address).send(describe("refused"))::join).hasMessageContaining("closed by the peer");
+        sender.network
+                .peers()
+                .connect(2)
+                .thenCompose(connection -> connection.send(describe("second broker")))
+                .toCompletableFuture()
+                .join()
+                .close();
+        assertThat(receiver.served).extracting(TestNode.Served::broker).containsExactly(true, false, true);
+    }
+
+    @Test
+    void anUnusableControllerListenerStopsOnlyANodeThatNeedsIt() throws IOException {
+        String joining = "controller.quorum.bootstrap.servers=127.0.0.1:21999";
+        String taken = "listeners=BROKER://127.0.0.1:0,CONTROLLER://" + node(1).address();
+        assertThat(node(2, taken).address()).isEmpty();
+        assertThatThrownBy(() -> node(3, taken, joining)).hasMessageContaining("the port is in use");
+
+        String noLogin = secured("SASL_SSL").replace("username=", "name=");
+        assertThat(node(4, noLogin).address()).isEmpty();
+        assertThatThrownBy(() -> node(5, noLogin, joining))
+                .isInstanceOf(ConfigFault.class)
+                .hasMessageContainingAll("cannot log in to other nodes", "username");
+    }
+}
