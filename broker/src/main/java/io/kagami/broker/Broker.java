@@ -432,13 +432,14 @@ public final class Broker implements AutoCloseable {
                 wanted.offsetsRetentionMs());
         return GroupOptions.defaults(this::advertised)
                 .with(limits, wanted.offsetsPartitions(), wanted.offsetsRetentionEveryMs())
+                .withReplicationFactor(config.cluster().offsetsReplicationFactor())
                 .with(() -> live.now().groups().consumers());
     }
 
     private TxnOptions txnOptions() {
         BrokerConfig.Transactions wanted = config.transactions();
         return new TxnOptions(
-                new TxnTopic(wanted.statePartitions()),
+                new TxnTopic(wanted.statePartitions(), config.cluster().transactionsReplicationFactor()),
                 new TxnLimits(wanted.timeoutMaxMs(), wanted.idExpirationMs(), TxnLimits.DEFAULT.idsMax()));
     }
 

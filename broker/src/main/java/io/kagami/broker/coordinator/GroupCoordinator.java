@@ -43,7 +43,7 @@ public final class GroupCoordinator implements AutoCloseable {
                 OffsetsTopic.NAME,
                 topic.asMade(),
                 (partition, tenure) ->
-                        new ShardHost(partition, tenure, limits, consumerLimits, cluster, clocks, timers));
+                        new ShardHost(partition, tenure, limits, consumerLimits, cluster, partitions, clocks, timers));
     }
 
     /**
@@ -87,7 +87,7 @@ public final class GroupCoordinator implements AutoCloseable {
             // A node that catches up from a snapshot sees a deletion and a creation in one step.
             TopicImage now = after.topics().get(was.name());
             if (now == null || now.incarnation() != was.incarnation()) {
-                shards.open().forEach(host -> host.topicDeleted(was.name()));
+                shards.open().forEach(host -> host.topicDeleted(was.name(), after.index()));
             }
         }
     }

@@ -11,6 +11,7 @@ import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.core.group.Outcome;
 import io.kagami.broker.partition.Partition;
+import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.time.Clocks;
 import io.kagami.log.Appended;
 import io.kagami.protocol.Printable;
@@ -46,12 +47,15 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
     private final GroupLimits limits;
     private final Supplier<ConsumerLimits> consumerLimits;
     private final Cluster cluster;
+    private final Partitions partitions;
     /** Deleted topics whose offsets must go before anything else is decided: one that gets the name later must not meet them. */
     private final Set<String> gone = new HashSet<>();
     /** Of these the offsets are being removed. */
     private Set<String> forgotten = Set.of();
     /** Something has happened since the last try. */
     private boolean mayForget;
+    /** The load has dropped the offsets of topics that were deleted up to this metadata index. */
+    private long checkedIndex = -1;
 
     ShardHost(
             Partition partition,
@@ -59,12 +63,14 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
             GroupLimits limits,
             Supplier<ConsumerLimits> consumerLimits,
             Cluster cluster,
+            Partitions partitions,
             Clocks clocks,
             CoordinatorTimerLoop timers) {
         super(partition, tenure, clocks, timers);
         this.limits = limits;
         this.consumerLimits = consumerLimits;
         this.cluster = cluster;
+        this.partitions = partitions;
     }
 
     @Override
@@ -75,7 +81,9 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
     @Override
     ShardLoad load(GroupShard into) {
         // A crash or a leader change may have come between a topic's deletion and that of its offsets.
-        ClusterImage image = cluster.image();
+        // The published image may not include this broker's election yet, nor what the previous leader knew.
+        ClusterImage image = partitions.image();
+        checkedIndex = image.brokers().singleNode() ? -1 : image.index();
         image.retired().values().stream()
                 .map(RetiredTopic::name)
                 .filter(name -> !image.topics().containsKey(name))
@@ -149,8 +157,12 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
         });
     }
 
-    void topicDeleted(String topic) {
+    /** @param index of the first image without that incarnation of the topic */
+    void topicDeleted(String topic, long index) {
         post(() -> {
+            if (index <= checkedIndex) {
+                return; // the remaining offsets belong to a newer topic with this name
+            }
             gone.add(topic);
             mayForget = true;
             drain();

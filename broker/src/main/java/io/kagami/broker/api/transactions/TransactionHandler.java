@@ -4,6 +4,7 @@ import io.kagami.broker.api.CoordinatorResponses;
 import io.kagami.broker.api.groups.CommitHandler;
 import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.coordinator.OffsetsTopic;
+import io.kagami.broker.coordinator.ShardUnavailable;
 import io.kagami.broker.coordinator.TxnCoordinator;
 import io.kagami.broker.coordinator.TxnHost;
 import io.kagami.broker.core.cluster.ClusterImage;
@@ -132,8 +133,15 @@ public final class TransactionHandler {
     private CompletionStage<TxnAnswer> withId(LongFunction<CompletionStage<TxnAnswer>> question) {
         return question.apply(-1)
                 .thenCompose(answer -> answer.needsId()
-                        ? ids.next().thenCompose(question::apply)
+                        ? freshId().thenCompose(question::apply)
                         : CompletableFuture.completedFuture(answer));
+    }
+
+    /** A block of ids needs the metadata quorum, so producers are told to try again while it has no leader. */
+    private CompletionStage<Long> freshId() {
+        return ids.next().exceptionally(failure -> {
+            throw new ShardUnavailable(Errors.COORDINATOR_LOAD_IN_PROGRESS, "no producer id is available: " + failure);
+        });
     }
 
     public CompletionStage<ApiMessage> addPartitions(Request request, Session session) {
