@@ -492,13 +492,14 @@ begun("partitions", partitions::close);
                 wanted.offsetsRetentionMs());
         return GroupOptions.defaults(this::advertised)
                 .with(limits, wanted.offsetsPartitions(), wanted.offsetsRetentionEveryMs())
+                .withReplicationFactor(config.cluster().offsetsReplicationFactor())
                 .with(() -> live.now().groups().consumers());
     }
 
     private TxnOptions txnOptions() {
         BrokerConfig.Transactions wanted = config.transactions();
         return new TxnOptions(
-                new TxnTopic(wanted.statePartitions()),
+                new TxnTopic(wanted.statePartitions(), config.cluster().transactionsReplicationFactor()),
                 new TxnLimits(wanted.timeoutMaxMs(), wanted.idExpirationMs(), TxnLimits.DEFAULT.idsMax()));
     }
 
