@@ -89,7 +89,11 @@ final class KagamiProcess implements AutoCloseable {
 
     /** Everything but the process. */
     static KagamiProcess stopped(String name, Map<String, String> config) {
-        return new KagamiProcess(name, "256m", config);
+        return stopped(name, "256m", config);
+    }
+
+    static KagamiProcess stopped(String name, String heap, Map<String, String> config) {
+        return new KagamiProcess(name, heap, config);
     }
 
     /** What every later start may have of open files and connections. */
@@ -185,7 +189,7 @@ final class KagamiProcess implements AutoCloseable {
     }
 
     boolean alive() {
-        return process.isAlive();
+        return process != null && process.isAlive();
     }
 
     long pid() {
@@ -247,9 +251,25 @@ final class KagamiProcess implements AutoCloseable {
     /** SIGSTOP, and SIGCONT after that time: as when its machine is moved. */
     void standStill(Duration time) {
         long until = System.nanoTime() + time.toNanos();
-        signal("STOP");
+        pause();
         Eventually.within(time.multipliedBy(2)).until(() -> System.nanoTime() >= until);
+        resume();
+    }
+
+    /** SIGSTOP. */
+    void pause() {
+        signal("STOP");
+    }
+
+    /** SIGCONT. */
+    void resume() {
         signal("CONT");
+    }
+
+    /** Waits until the process has ended by itself, and returns its exit code. */
+    int awaitExit() {
+        assertThat(ended(START)).as("Kagami ends; log:\n%s", logTail(20)).isTrue();
+        return process.exitValue();
     }
 
     private void signal(String name) {
@@ -294,7 +314,7 @@ final class KagamiProcess implements AutoCloseable {
     }
 
     /** A collected buffer that nobody released is reported at the next allocation: collects, and makes the broker allocate. */
-    private void provokeLeakReports() {
+    void provokeLeakReports() {
         Cli.run(Path.of(System.getProperty("java.home"), "bin/jcmd").toString(), List.of("" + pid(), "GC.run"));
         try (RawKafka kafka = new RawKafka(bootstrap())) {
             for (int i = 0; i < 20; i++) {
