@@ -159,7 +159,9 @@ public final class KafkaJars {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 out.write(line);
                 out.newLine();
-                int slash = line.lastIndexOf('/');
+                // The line ends with the size and the rate, such as "(1 kB at 20 kB/s)".
+                int size = line.lastIndexOf(" (");
+                int slash = line.lastIndexOf('/', size < 0 ? line.length() : size);
                 if (line.contains("Downloaded from") && slash > 0) {
                     files++;
                     progress.accept(

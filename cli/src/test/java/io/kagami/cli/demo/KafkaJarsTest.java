@@ -21,7 +21,8 @@ class KafkaJarsTest {
     @Test
     void asksMavenOnceAndRemembers() throws Exception {
         Path jar = Files.createFile(dir.resolve("kafka.jar"));
-        Path mvn = mvn("echo 'Downloaded from central: http://repo/x/kafka-9.jar (1 kB)'; " + answer(jar.toString()));
+        Path mvn = mvn("echo 'Downloaded from central: http://repo/x/kafka-9.jar (1 kB at 20 kB/s)'; "
+                + answer(jar.toString()));
         assertThat(classPath(mvn)).containsExactly(jar.toString());
         assertThat(progress).last().asString().contains("1 files", "kafka-9.jar");
         Files.delete(mvn);
