@@ -2,6 +2,7 @@ package io.kagami.it.bench;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -17,10 +18,13 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /** The records that are measured: text like JSON, with ids and amounts at random and keys that repeat; and who sends them. */
 final class Payloads {
+    private static final Duration METADATA_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration METADATA_BACKOFF = Duration.ofMillis(50);
     private static final int SEED = 42;
     private static final int DIFFERENT = 4_000;
     private static final String[] STATUS = {"pending", "shipped", "returned", "cancelled", "refunded", "delivered"};
@@ -103,10 +107,28 @@ final class Payloads {
                     ends.put(new TopicPartition(topic.name(), p), OffsetSpec.latest());
                 }
             }
-            admin.listOffsets(ends).all().get();
+            awaitLeaders(admin, ends);
         } catch (ExecutionException e) {
             if (!(e.getCause() instanceof TopicExistsException)) {
                 throw new IllegalStateException("topics cannot be created at " + bootstrap, e.getCause());
+            }
+        }
+    }
+
+    /** A broker can learn of a topic after the controller has confirmed its creation. The admin client does not retry that. */
+    private static void awaitLeaders(Admin admin, Map<TopicPartition, OffsetSpec> ends)
+            throws InterruptedException, ExecutionException {
+        long began = System.nanoTime();
+        while (true) {
+            try {
+                admin.listOffsets(ends).all().get();
+                return;
+            } catch (ExecutionException e) {
+                if (!(e.getCause() instanceof UnknownTopicOrPartitionException)
+                        || Wait.secondsSince(began) > METADATA_TIMEOUT.toSeconds()) {
+                    throw e;
+                }
+                Wait.pass(METADATA_BACKOFF);
             }
         }
     }
