@@ -9,6 +9,8 @@
     </encoder>
   </appender>
   <logger name="io.netty" level="WARN"/>
+  <!-- Kagami logs leader changes and quorum problems itself. -->
+  <logger name="io.microraft" level="ERROR"/>
   <logger name="net.openhft" level="WARN"/>
   <logger name="org.apache.kafka" level="WARN"/>
   <!-- These classes log tokens and token server responses. Kagami reports their errors itself, without secrets. -->

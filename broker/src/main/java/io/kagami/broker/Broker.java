@@ -318,7 +318,7 @@ begun("partitions", partitions::close);
                 ClusterNetwork.start(
                         PeerConfig.of(config),
                         security::openController,
-                        () -> cluster == null ? config.clusterId() : cluster.image().clusterId(),
+                        () -> clusterId == null ? config.clusterId() : clusterId,
                         () -> cluster == null ? Brokers.NONE : cluster.image().brokers()));
         server.expectBrokers(network::expectsPeers);
     }
@@ -357,9 +357,9 @@ begun("partitions", partitions::close);
                 () -> Instant.ofEpochMilli(clocks.awakeMs()), member.leaderThrottle());
         cluster.listen(fetch::follow);
         OffsetsHandler offsets = new OffsetsHandler(partitions, inflatedBytesMax);
-        Peers peers = GroupApis.NO_PEERS;
+        
         GroupApis groups = begun(
-                "coordinators", GroupApis.start(cluster, partitions, peers, groupOptions(), txnOptions(), clocks));
+                "coordinators", GroupApis.start(cluster, partitions, network.peers(), groupOptions(), txnOptions(), clocks));
         coordinators = groups;
         LogDirsHandler directories = new LogDirsHandler(logs, partitions, moves::look);
         List<Map<Short, Handler>> families = new ArrayList<>();
@@ -408,7 +408,7 @@ begun("partitions", partitions::close);
         partitions.phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
         groups.openTransactions();
-        families.add(mirrors.handlers(admission, peers));
+        families.add(mirrors.handlers(admission, network.peers()));
         families.add(MetadataApis.handlers(
                 cluster,
                 new MetadataOptions(
