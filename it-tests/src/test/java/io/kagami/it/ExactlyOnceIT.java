@@ -1,5 +1,6 @@
 package io.kagami.it;
 
+import java.util.function.Consumer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
@@ -42,22 +43,46 @@ class ExactlyOnceIT {
 
     @Test
     void anApplicationOfThreeInstancesTransformsEachRecordOnceThoughKagamiIsKilled() {
+        try (KagamiProcess kagami = KagamiProcess.start("exactly-once")) {
+            Fill.create(kagami.bootstrap(), IN, PARTITIONS, Map.of());
+            // another codec than the producers', so that the broker writes the batches anew
+            Fill.create(kagami.bootstrap(), OUT, PARTITIONS, Map.of("compression.type", "zstd"));
+            transform(kagami.bootstrap(), random -> {
+                kagami.kill9();
+                kagami.start();
+            });
+        }
+    }
+
+    @Test
+    void theApplicationSurvivesKillsOfRandomNodesOfACluster() {
+        try (KagamiCluster cluster = KagamiCluster.start("exactly-once-cluster", 3, Map.of())) {
+            cluster.createTopic(IN, PARTITIONS, 3);
+            cluster.createTopic(OUT, PARTITIONS, 3);
+            transform(cluster.bootstrap(), random -> {
+                cluster.node(1 + random.nextInt(3)).kill9();
+                if (random.nextBoolean()) {
+                    cluster.awaitBrokers();
+                }
+                cluster.start();
+            });
+            cluster.assertReplicasIdentical();
+        }
+    }
+
+    private static void transform(String bootstrap, Consumer<Random> killAndRestart) {
         int kills = Integer.getInteger("eos.kills", 4);
         Random random = Seed.random("exactly once");
         AtomicBoolean done = new AtomicBoolean();
         ExecutorService threads = Executors.newCachedThreadPool();
-        try (KagamiProcess kagami = KagamiProcess.start("exactly-once");
-                Admin admin = Fill.admin(kagami.bootstrap())) {
-            Fill.create(kagami.bootstrap(), IN, PARTITIONS, Map.of());
-            // another codec than the producers', so that the broker writes the batches anew
-            Fill.create(kagami.bootstrap(), OUT, PARTITIONS, Map.of("compression.type", "zstd"));
+        try (Admin admin = Fill.admin(bootstrap)) {
             List<Future<?>> instances = new ArrayList<>();
             for (int i = 0; i < 3; i++) {
                 String id = GROUP + "-" + i;
-                instances.add(threads.submit(() -> instance(kagami.bootstrap(), id, done)));
+                instances.add(threads.submit(() -> instance(bootstrap, id, done)));
             }
             Map<Integer, List<String>> wanted = new TreeMap<>();
-            try (KafkaProducer<byte[], byte[]> producer = Fill.producer(kagami.bootstrap(), Map.of())) {
+            try (KafkaProducer<byte[], byte[]> producer = Fill.producer(bootstrap, Map.of())) {
                 int number = 0;
                 for (int kill = 0; kill < kills; kill++) {
                     long before = sum(committed(admin));
@@ -72,8 +97,7 @@ class ExactlyOnceIT {
                     // in the middle of the work, not before or after it
                     Eventually.within(PATIENCE).until(() -> sum(committed(admin)) > before);
                     LockSupport.parkNanos(random.nextInt(200) * 1_000_000L);
-                    kagami.kill9();
-                    kagami.start();
+killAndRestart.accept(random);
                 }
             }
             Map<TopicPartition, Long> ends = new HashMap<>();
@@ -81,7 +105,7 @@ class ExactlyOnceIT {
             Eventually.within(PATIENCE).until(() -> committed(admin).equals(ends));
             done.set(true);
             instances.forEach(Fill::get);
-            assertThat(output(kagami.bootstrap())).isEqualTo(wanted);
+            assertThat(output(bootstrap)).isEqualTo(wanted);
         } finally {
             done.set(true);
             threads.shutdown();

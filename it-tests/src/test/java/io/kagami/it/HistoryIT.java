@@ -77,16 +77,17 @@ class HistoryIT {
             kagami.start();
             clients.committed();
         }
-        List<Op> history = clients.finish();
+        judge(clients.finish(), topic + " (" + kills + " kills)", kagami.dir().resolve(topic + ".txt"));
+    }
+
+    /** @param file where the history is kept if it has anomalies */
+    static void judge(List<Op> history, String run, Path file) {
         List<Anomaly> found = Judge.judge(history);
-        Announce.say(
-                topic + ": " + history.size() + " operations, " + kills + " kills, " + found.size() + " anomalies");
+        Announce.say(run + ": " + history.size() + " operations, " + found.size() + " anomalies");
         if (!found.isEmpty()) {
-            write(kagami.dir().resolve(topic + ".txt"), history);
+            write(file, history);
         }
-        assertThat(found.stream().limit(20))
-                .as("the history is in %s", kagami.dir())
-                .isEmpty();
+        assertThat(found.stream().limit(20)).as("the history is in %s", file).isEmpty();
         assertThat(history.stream().filter(HistoryIT::givenUp))
                 .as("a producer with a memory gets over a restart")
                 .isEmpty();

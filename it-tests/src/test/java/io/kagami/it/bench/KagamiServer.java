@@ -55,10 +55,16 @@ final class KagamiServer implements AutoCloseable {
     /** A value for listeners in the extra configs is added to the plaintext listener. */
     static KagamiServer start(Path dir, Options options, String label, String heap, Map<String, String> extra)
             throws IOException {
+        KagamiServer server = spawned(dir, options, label, heap, extra);
+        server.awaitServing();
+        return server;
+    }
+
+    /** Does not wait, because a node of a new cluster needs the others. */
+    static KagamiServer spawned(Path dir, Options options, String label, String heap, Map<String, String> extra) throws IOException {
         KagamiServer server = new KagamiServer(Directories.fresh(dir), options, label, heap);
         server.writeConfig(extra);
         server.spawn();
-        server.awaitServing();
         return server;
     }
 
@@ -69,7 +75,7 @@ final class KagamiServer implements AutoCloseable {
         config.put("log.dirs", dir.resolve("data").toString());
         config.put("metrics.listener", "");
         config.put("auto.create.topics.enable", "false");
-        extra.forEach((key, value) -> config.merge(key, value, (own, added) -> own + "," + added));
+        extra.forEach((key, value) -> config.merge(key, value, (own, added) -> key.equals("listeners") ? own + "," + added : added));
         Files.write(
                 dir.resolve("kagami.properties"),
                 config.entrySet().stream()

@@ -106,8 +106,7 @@ final class Targets {
                 PRODUCE_128,
                 CONSUME,
                 RAW,
-                PACED,
-                LAG_SLOW,
+                PACED, ClusterRow.NAME, LAG_SLOW,
                 LAG_FAST,
                 TOPICS,
                 KILL,
@@ -127,7 +126,8 @@ final class Targets {
         longCopies(all);
         longLinks(all);
         brokers(all);
-        sizes(all);
+cluster(all);
+sizes(all);
         return all;
     }
 
@@ -239,6 +239,14 @@ final class Targets {
                     "broker since send " + percentile + " ms",
                     Systems.KAFKA));
         }
+    }
+
+    private static void cluster(List<Target> all) {
+        String row = ClusterRow.NAME;
+        all.add(times(row + " MB/s against kafka", Side.AT_LEAST, 1, 1.5, row, "MB/s", Systems.KAFKA));
+        all.add(times(row + " CPU against kafka", Side.AT_MOST, 0.9, 0.5, row, "broker CPU s/GiB", Systems.KAFKA));
+        all.add(times(row + " RSS against kafka", Side.AT_MOST, 0.5, 0.25, row, "peak RSS MiB", Systems.KAFKA));
+        all.add(times(row + " outage against kafka", Side.AT_MOST, 1, 0.3, row, ClusterRow.OUTAGE, Systems.KAFKA));
     }
 
     private static void sizes(List<Target> all) {
