@@ -67,6 +67,8 @@ public final class Replica {
     private Membership announced;
 
     private long tickAtMs;
+    private String problem;
+    private long problemMs;
     private volatile Quorum quorum =
             new Quorum(-1, "", 0, false, false, 0, List.of(), List.of(), "The node has not started.");
 
@@ -405,7 +407,17 @@ public final class Replica {
                 leader == null ? problem(membership) : "");
     }
 
+    /** The text is composed at most once per tick. */
     private String problem(Membership membership) {
+        long now = clockMs.getAsLong();
+        if (problem == null || now - problemMs >= TICK_MS) {
+            problem = describeProblem(membership);
+            problemMs = now;
+        }
+        return problem;
+    }
+
+    private String describeProblem(Membership membership) {
         if (!discovery.conflict().isEmpty()) {
             return discovery.conflict();
         }

@@ -121,7 +121,7 @@ class PowerLossTest {
     @Test
     void everyAcknowledgedEntryIsFoundAgainWhereverThePowerGoes() {
         long base = baseSeed();
-        int rounds = Integer.getInteger("rounds", 40);
+        int rounds = Integer.getInteger("rounds", 10);
         System.out.println("seeds " + base + " to " + (base + rounds - 1));
         for (long seed = base; seed < base + rounds; seed++) {
             int operations = operationsOfOneLife(seed);

@@ -7,10 +7,13 @@ import io.kagami.raft.ProposalFailed.Reason;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -159,6 +162,35 @@ class RaftLoopTest {
         assertThatThrownBy(() -> start(RaftLoopTest::never))
                 .isInstanceOf(StoreFault.class)
                 .hasMessageContaining("state.raft");
+    }
+
+    @Test
+    void threeLoopsFormAQuorumAndSurviveTheirLeader(@TempDir Path directory) {
+        Map<String, RaftLoop> loops = new ConcurrentHashMap<>();
+        Transport transport =
+                (address, message) -> Optional.ofNullable(loops.get(address)).ifPresent(to -> to.receive(message));
+        Map<Integer, String> voters = Map.of(1, "a", 2, "b", 3, "c");
+        try {
+            voters.forEach((id, address) -> loops.put(
+                    address,
+                    RaftLoop.start(
+                            RaftConfig.founding(new Node(id, new UUID(id, id), address), voters),
+                            FileRaftStore.open(directory.resolve(address)),
+                            transport,
+                            new Numbers(),
+                            RaftLoopTest::never)));
+            loops.values().forEach(each -> each.propose(Numbers.entry(1, 0)).join());
+            RaftLoop leader = loops.get(loops.get("a").quorum().leaderAddress());
+            leader.resign().join();
+            leader.close();
+            loops.values().remove(leader);
+            loops.values().forEach(each -> each.propose(Numbers.entry(2, 0)).join());
+        } finally {
+            loops.values().forEach(RaftLoop::close);
+        }
+        Numbers offline = new Numbers();
+        assertThat(FileRaftStore.replayOffline(directory.resolve("a"), offline)).isFalse();
+        assertThat(offline.seen).isEmpty();
     }
 
     @Test

@@ -47,6 +47,8 @@ public final class Consensus {
     private final RaftState state;
     private final RingHead ringHead;
     private final Inbound inbound;
+    private RaftGroupMembersState convertedMembers;
+    private Membership membership;
 
     /**
      * Builds the node from what its store holds.
@@ -203,7 +205,11 @@ public final class Consensus {
     /** The latest membership in the log, committed or not. */
     public Membership membership() {
         RaftGroupMembersState members = state.effectiveGroupMembers();
-        return Models.membership(members.getLogIndex(), members.getMembers(), members.getVotingMembers());
+        if (!members.equals(convertedMembers)) {
+            convertedMembers = members;
+            membership = Models.membership(members.getLogIndex(), members.getMembers(), members.getVotingMembers());
+        }
+        return membership;
     }
 
     /** The last index that the leader knows a member to have; -1 if this node does not know. */
