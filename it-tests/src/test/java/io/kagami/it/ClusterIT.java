@@ -4,8 +4,6 @@ import static io.kagami.it.KagamiCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
-import java.util.Set;
-import org.apache.kafka.clients.admin.RaftVoterEndpoint;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -27,8 +25,7 @@ class ClusterIT {
 
     @BeforeAll
     static void startCluster() {
-        cluster = KagamiCluster.start(
-                "cluster", 3, Map.of("broker.session.timeout.ms", "3000", "broker.heartbeat.interval.ms", "300"));
+        cluster = KagamiCluster.start("cluster", 3, KagamiCluster.SHORT_SESSIONS);
     }
 
     @AfterAll
@@ -102,10 +99,7 @@ class ClusterIT {
         assertThat(cluster.voters()).containsEntry(id, lost);
 
         Fill.get(cluster.admin().removeRaftVoter(id, lost).all());
-        int port = RawKafka.address(cluster.controllerAddress(id)).getPort();
-        Fill.get(cluster.admin()
-                .addRaftVoter(id, fresh, Set.of(new RaftVoterEndpoint("CONTROLLER", "127.0.0.1", port)))
-                .all());
+        cluster.addVoter(id);
         Eventually.succeeds(SOON, () -> assertThat(cluster.voters()).hasSize(3).containsEntry(id, fresh));
         verify();
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class FormatVersionsIT {
     private static final Duration SOON = Duration.ofSeconds(60);
 
-    private static KagamiProcess open(String fixture) throws IOException {
+    static KagamiProcess open(String fixture) throws IOException {
         return open(1, fixture);
     }
 
@@ -171,7 +171,7 @@ class FormatVersionsIT {
         RawComparer.assertIdentical(source.bootstrap(), kagami.bootstrap(), topic);
     }
 
-    private static List<String> values(KagamiProcess kagami, String topic, String isolation) {
+    static List<String> values(KagamiProcess kagami, String topic, String isolation) {
         return Reading.all(kagami.bootstrap(), topic, isolation).stream()
                 .skip(1)
                 .map(line -> line.substring(line.lastIndexOf(' ') + 1))

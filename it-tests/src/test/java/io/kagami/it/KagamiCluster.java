@@ -20,6 +20,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.QuorumInfo;
+import org.apache.kafka.clients.admin.RaftVoterEndpoint;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartitionInfo;
@@ -34,6 +35,10 @@ final class KagamiCluster implements AutoCloseable {
     static final Duration SOON = Duration.ofSeconds(90);
     static final String BROKER = "broker";
     static final String BROKER_AND_CONTROLLER = "broker,controller";
+
+    /** Detects a dead node in half the default time. */
+    static final Map<String, String> SHORT_SESSIONS =
+            Map.of("broker.session.timeout.ms", "3000", "broker.heartbeat.interval.ms", "300");
 
     private static final String HEAP = "160m";
 
@@ -83,11 +88,21 @@ final class KagamiCluster implements AutoCloseable {
 
     /** Configures a node that joins through the existing ones, without starting it. */
     KagamiProcess join(int id, String roles) {
-        String servers = controllerAddresses();
-        KagamiProcess node = newProcess(id);
+        KagamiProcess node = joining(newProcess(id), roles);
         add(id, node);
+        return node;
+    }
+
+    /** Configures a broker that is expected to be refused. The caller starts and ends it. */
+    KagamiProcess outsider(int id) {
+        KagamiProcess node = joining(KagamiProcess.stopped(name + "-outsider-" + id, HEAP, Map.of()), BROKER);
+        configure(id, node, "127.0.0.1:" + Ports.free());
+        return node;
+    }
+
+    private KagamiProcess joining(KagamiProcess node, String roles) {
         node.configure("process.roles", roles);
-        node.configure("controller.quorum.bootstrap.servers", servers);
+        node.configure("controller.quorum.bootstrap.servers", controllerAddresses());
         return node;
     }
 
@@ -96,13 +111,16 @@ final class KagamiCluster implements AutoCloseable {
     }
 
     private void add(int id, KagamiProcess node) {
-        String controller = "127.0.0.1:" + Ports.free();
+        nodes.put(id, node);
+        controllerAddresses.put(id, "127.0.0.1:" + Ports.free());
+        configure(id, node, controllerAddress(id));
+    }
+
+    private void configure(int id, KagamiProcess node, String controllerAddress) {
         node.configure("node.id", Integer.toString(id));
-        node.configure("listeners", "PLAINTEXT://" + node.bootstrap() + ",CONTROLLER://" + controller);
+        node.configure("listeners", "PLAINTEXT://" + node.bootstrap() + ",CONTROLLER://" + controllerAddress);
         node.configure("controller.listener.names", "CONTROLLER");
         config.forEach(node::configure);
-        nodes.put(id, node);
-        controllerAddresses.put(id, controller);
     }
 
     /** Starts all nodes that do not run, at the same time, and waits until they are ready. */
@@ -191,6 +209,13 @@ final class KagamiCluster implements AutoCloseable {
         return quorum().voters().stream()
                 .collect(Collectors.toMap(
                         QuorumInfo.ReplicaState::replicaId, QuorumInfo.ReplicaState::replicaDirectoryId));
+    }
+
+    /** Makes a running observer a voter. */
+    void addVoter(int id) {
+        int port = RawKafka.address(controllerAddress(id)).getPort();
+        Fill.get(admin().addRaftVoter(id, directoryId(id), Set.of(new RaftVoterEndpoint("CONTROLLER", "127.0.0.1", port)))
+                .all());
     }
 
     Path metadataDirectory(int id) {

@@ -23,6 +23,7 @@ import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.IPAddress;
 
 /** A self-signed CA that issues certificates while a test runs. */
 public final class CertificateAuthority {
@@ -67,7 +68,7 @@ public final class CertificateAuthority {
         X509v3CertificateBuilder builder = builder(commonName, subject, remaining);
         if (hosts.length > 0) {
             GeneralName[] names = Stream.of(hosts)
-                    .map(host -> new GeneralName(GeneralName.dNSName, host))
+                    .map(host -> new GeneralName(IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName, host))
                     .toArray(GeneralName[]::new);
             builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names));
         }

@@ -2,89 +2,240 @@ package io.kagami.broker.api.admin;
 
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.HostPort;
+import io.kagami.broker.api.MetadataErrors;
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.net.Session;
+import io.kagami.broker.peer.Peers;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.Request;
+import io.kagami.raft.Quorum;
 import java.time.InstantSource;
-import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.AddRaftVoterRequestData;
+import org.apache.kafka.common.message.AddRaftVoterResponseData;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
 import org.apache.kafka.common.message.DescribeQuorumRequestData.TopicData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData;
-import org.apache.kafka.common.message.DescribeQuorumResponseData.Listener;
-import org.apache.kafka.common.message.DescribeQuorumResponseData.ListenerCollection;
-import org.apache.kafka.common.message.DescribeQuorumResponseData.Node;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.NodeCollection;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.PartitionData;
-import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
+import org.apache.kafka.common.message.RemoveRaftVoterRequestData;
+import org.apache.kafka.common.message.RemoveRaftVoterResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/** DescribeQuorum 0-2: who keeps the metadata log, and how far it is. This broker is the one voter and always its leader. */
-public final class QuorumHandler implements Handler {
+/**
+ * DescribeQuorum 0-2, AddRaftVoter 0-1 and RemoveRaftVoter 0. Only the quorum's leader can handle them, so any other broker forwards them to
+ * it. Forwarding cannot loop: a former leader knows either no leader or the leader of a later term. The endpoints in AddRaftVoter are not
+ * used, because the leader knows the address of each observer.
+ */
+public final class QuorumHandler {
     private static final short NODES_FROM = 2;
+    private static final Refusal SUCCESS = Refusal.of(Errors.NONE, null);
 
     private final Cluster cluster;
+    private final Peers peers;
+    private final String controllerListener;
     private final Function<String, HostPort> advertised;
     private final InstantSource clock;
 
-    /** @param advertised by listener name; there is no listener for controllers alone */
-    public QuorumHandler(Cluster cluster, Function<String, HostPort> advertised, InstantSource clock) {
+    /**
+     * @param controllerListener its name; unused if this node has none
+     * @param advertised this broker's addresses by listener name
+     */
+    public QuorumHandler(
+            Cluster cluster,
+            Peers peers,
+            String controllerListener,
+            Function<String, HostPort> advertised,
+            InstantSource clock) {
         this.cluster = cluster;
+        this.peers = peers;
+        this.controllerListener = controllerListener;
         this.advertised = advertised;
         this.clock = clock;
     }
 
-    @Override
-    public CompletionStage<ApiMessage> handle(Request request, Session session) {
+    public Map<Short, Handler> handlers() {
+        return Map.of(
+                ApiKeys.DESCRIBE_QUORUM.id, this::describe,
+                ApiKeys.ADD_RAFT_VOTER.id, this::addVoter,
+                ApiKeys.REMOVE_RAFT_VOTER.id, this::removeVoter);
+    }
+
+    /** Wraps the handlers for the controller listener, where DescribeCluster lists the voters (KIP-919). */
+    public Handler onControllerListener(Handler others) {
+        return (request, session) -> request.body() instanceof DescribeClusterRequestData body
+                ? CompletableFuture.completedFuture(describeControllers(body))
+                : others.handle(request, session);
+    }
+
+    private ApiMessage describeControllers(DescribeClusterRequestData body) {
+        if (body.endpointType() != QuorumDescription.CONTROLLER_ENDPOINTS) {
+            return new DescribeClusterResponseData()
+                    .setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
+                    .setErrorMessage("This is a controller listener. Use bootstrap.controllers, or a broker's listener.");
+        }
+        return QuorumDescription.controllers(cluster.quorum())
+                .setClusterId(cluster.image().clusterId());
+    }
+
+    private CompletionStage<ApiMessage> describe(Request request, Session session) {
         DescribeQuorumRequestData body = (DescribeQuorumRequestData) request.body();
-        DescribeQuorumResponseData reply = new DescribeQuorumResponseData();
+        return onLeader(
+                        body,
+                        quorum -> CompletableFuture.completedFuture(describe(body, quorum, session)),
+                        refusal -> new DescribeQuorumResponseData()
+                                .setErrorCode(refusal.errorCode())
+                                .setErrorMessage(refusal.message()))
+                .thenApply(response ->
+                        request.version() < NODES_FROM ? downgrade((DescribeQuorumResponseData) response) : response);
+    }
+
+    private ApiMessage describe(DescribeQuorumRequestData body, Quorum quorum, Session session) {
+        DescribeQuorumResponseData response = new DescribeQuorumResponseData();
         for (TopicData topic : body.topics()) {
             DescribeQuorumResponseData.TopicData row =
                     new DescribeQuorumResponseData.TopicData().setTopicName(topic.topicName());
-            reply.topics().add(row);
+            response.topics().add(row);
             for (DescribeQuorumRequestData.PartitionData partition : topic.partitions()) {
-                boolean known =
-                        topic.topicName().equals(Topic.CLUSTER_METADATA_TOPIC_NAME) && partition.partitionIndex() == 0;
-                row.partitions().add(known ? quorum() : unknown(partition.partitionIndex()));
-                if (known && request.version() >= NODES_FROM) {
-                    reply.setNodes(nodes(session));
+                if (topic.topicName().equals(Topic.CLUSTER_METADATA_TOPIC_NAME) && partition.partitionIndex() == 0) {
+                    row.partitions().add(QuorumDescription.partition(quorum, clock.millis()));
+                    response.setNodes(QuorumDescription.nodes(
+                            quorum, controllerListener, session.listener(), () -> advertised.apply(session.listener())));
+                } else {
+                    row.partitions()
+                            .add(new PartitionData()
+                                    .setPartitionIndex(partition.partitionIndex())
+                                    .setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
+                                    .setErrorMessage(Errors.UNKNOWN_TOPIC_OR_PARTITION.message()));
                 }
             }
         }
-        return CompletableFuture.completedFuture(reply);
+        return response;
     }
 
-    private static PartitionData unknown(int partition) {
-        return new PartitionData()
-                .setPartitionIndex(partition)
-                .setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
-                .setErrorMessage(Errors.UNKNOWN_TOPIC_OR_PARTITION.message());
+    /** Removes the fields that versions 0 and 1 cannot encode. */
+    private static ApiMessage downgrade(DescribeQuorumResponseData response) {
+        response.topics().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .flatMap(partition -> Stream.concat(partition.currentVoters().stream(), partition.observers().stream()))
+                .forEach(replica -> replica.setReplicaDirectoryId(Uuid.ZERO_UUID));
+        return response.setNodes(new NodeCollection());
     }
 
-    private PartitionData quorum() {
-        long end = cluster.image().index() + 1;
-        return new PartitionData()
-                .setLeaderId(cluster.nodeId())
-                .setLeaderEpoch(cluster.metadataEpoch())
-                .setHighWatermark(end)
-                .setCurrentVoters(List.of(new ReplicaState()
-                        .setReplicaId(cluster.nodeId())
-                        .setLogEndOffset(end)
-                        .setLastFetchTimestamp(clock.millis())
-                        .setLastCaughtUpTimestamp(clock.millis())));
+    private CompletionStage<ApiMessage> addVoter(Request request, Session session) {
+        AddRaftVoterRequestData body = (AddRaftVoterRequestData) request.body();
+        return changeVoters(
+                body,
+                body.clusterId(),
+                quorum -> isVoter(quorum, body.voterId(), body.voterDirectoryId())
+                        ? refuse(Errors.DUPLICATE_VOTER, "Node " + body.voterId() + " is already a voter.")
+                        : outcome(cluster.addVoter(body.voterId(), body.voterDirectoryId())),
+                result -> new AddRaftVoterResponseData()
+                        .setErrorCode(result.errorCode())
+                        .setErrorMessage(result.message()));
     }
 
-    private NodeCollection nodes(Session session) {
-        HostPort here = advertised.apply(session.listener());
-        ListenerCollection listeners = new ListenerCollection();
-        listeners.add(
-                new Listener().setName(session.listener()).setHost(here.host()).setPort(here.port()));
-        NodeCollection nodes = new NodeCollection();
-        nodes.add(new Node().setNodeId(cluster.nodeId()).setListeners(listeners));
-        return nodes;
+    private CompletionStage<ApiMessage> removeVoter(Request request, Session session) {
+        RemoveRaftVoterRequestData body = (RemoveRaftVoterRequestData) request.body();
+        return changeVoters(
+                body,
+                body.clusterId(),
+                quorum -> isVoter(quorum, body.voterId(), body.voterDirectoryId())
+                        ? outcome(cluster.removeVoter(body.voterId(), body.voterDirectoryId()))
+                        : refuse(
+                                Errors.VOTER_NOT_FOUND,
+                                "Node " + body.voterId() + " with directory ID " + body.voterDirectoryId()
+                                        + " is not a voter. kafka-metadata-quorum describe --status lists the voters."),
+                result -> new RemoveRaftVoterResponseData()
+                        .setErrorCode(result.errorCode())
+                        .setErrorMessage(result.message()));
+    }
+
+    /** @param clusterId null if the client does not check it */
+    private CompletionStage<ApiMessage> changeVoters(
+            ApiMessage body,
+            String clusterId,
+            Function<Quorum, CompletionStage<Refusal>> change,
+            Function<Refusal, ApiMessage> response) {
+        String own = cluster.image().clusterId();
+        if (clusterId != null && !clusterId.equals(own)) {
+            return refuse(Errors.INCONSISTENT_CLUSTER_ID, "This is the cluster " + own + ", not " + clusterId + ".")
+                    .thenApply(response);
+        }
+        return onLeader(body, quorum -> change.apply(quorum).thenApply(response), response);
+    }
+
+    /** A zero directory id matches any. */
+    private static boolean isVoter(Quorum quorum, int id, Uuid directoryId) {
+        return quorum.voters().stream()
+                .anyMatch(voter -> voter.node().id() == id
+                        && (directoryId.equals(Uuid.ZERO_UUID)
+                                || directoryId.equals(QuorumDescription.directoryId(voter))));
+    }
+
+    private static CompletionStage<Refusal> outcome(CompletionStage<Void> change) {
+        return change.handle((done, failure) -> failure == null ? SUCCESS : MetadataErrors.refusalIn(failure));
+    }
+
+    private static CompletionStage<Refusal> refuse(Errors error, String message) {
+        return CompletableFuture.completedFuture(Refusal.of(error, message));
+    }
+
+    /** During an election, a barrier waits for the new leader; whether it succeeded shows in the quorum afterwards. */
+    private CompletionStage<ApiMessage> onLeader(
+            ApiMessage body, Function<Quorum, CompletionStage<ApiMessage>> local, Function<Refusal, ApiMessage> refused) {
+        Quorum quorum = cluster.quorum();
+        return hasLeader(quorum)
+                ? route(quorum, body, local, refused)
+                : cluster.barrier()
+                        .handle((image, failure) -> route(cluster.quorum(), body, local, refused))
+                        .thenCompose(response -> response);
+    }
+
+    private boolean hasLeader(Quorum quorum) {
+        return quorum.leading() || (quorum.leaderId() >= 0 && quorum.leaderId() != cluster.nodeId());
+    }
+
+    /** Clients retry a retriable error until they time out and then hide its message, so the lasting conditions get one that is not. */
+    private CompletionStage<ApiMessage> route(
+            Quorum quorum,
+            ApiMessage body,
+            Function<Quorum, CompletionStage<ApiMessage>> local,
+            Function<Refusal, ApiMessage> refused) {
+        int leader = quorum.leaderId();
+        if (quorum.leading()) {
+            return local.apply(quorum);
+        }
+        if (!quorum.problem().isEmpty()) {
+            return refuse(Errors.BROKER_NOT_AVAILABLE, quorum.problem())
+                    .thenApply(refused);
+        }
+        if (!hasLeader(quorum)) {
+            return refuse(Errors.NOT_CONTROLLER, "The metadata quorum is electing a leader. Retry the request.")
+                    .thenApply(refused);
+        }
+        if (cluster.image().brokers().node(leader).isPresent() && !cluster.image().brokers().isBroker(leader)) {
+            return refuse(
+                            Errors.BROKER_NOT_AVAILABLE,
+                            "Node " + leader + " leads the metadata quorum and has no broker role. Send this request to its"
+                                    + " controller listener, with --bootstrap-controller " + quorum.leaderAddress() + ".")
+                    .thenApply(refused);
+        }
+        return peers.request(leader, body)
+                .exceptionally(failure -> refused.apply(Refusal.of(
+                        Errors.REQUEST_TIMED_OUT,
+                        "Node " + leader + ", the leader of the metadata quorum, did not respond to node "
+                                + cluster.nodeId() + ": " + Causes.of(failure).getMessage())));
     }
 }

@@ -1,0 +1,63 @@
+package io.kagami.broker.metrics;
+
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.ReplicationPolicy;
+import io.kagami.broker.core.cluster.TopicImage;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Describes for the health route what is wrong in the whole cluster. */
+public final class ClusterHealth {
+    private static final int NAMES_MAX = 5;
+
+    private ClusterHealth() {}
+
+    /**
+     * Returns one line for each kind of problem.
+     *
+     * @param quorumProblem empty while the metadata quorum has a leader
+     */
+    public static List<String> troubles(ClusterImage image, String quorumProblem) {
+        List<String> troubles = new ArrayList<>();
+        if (!quorumProblem.isEmpty()) {
+            troubles.add("metadata cannot change: " + quorumProblem);
+        }
+        if (image.brokers().singleNode()) {
+            return troubles;
+        }
+        List<String> offline = new ArrayList<>();
+        List<String> underMinIsr = new ArrayList<>();
+        List<String> unreplicated = new ArrayList<>();
+        for (TopicImage topic : image.topics().values()) {
+            ReplicationPolicy policy = image.policy(topic);
+            boolean oneReplica = false;
+            for (int number = 0; number < topic.partitions(); number++) {
+                PartitionImage partition = topic.partition(number);
+                if (PartitionCounts.isOffline(partition)) {
+                    offline.add(topic.name() + "-" + number);
+                } else if (PartitionCounts.isUnderMinIsr(partition, policy)) {
+                    underMinIsr.add(topic.name() + "-" + number);
+                }
+                oneReplica |= partition.replicationFactor() == 1;
+            }
+            // The mirrors' state topics cannot be reassigned, so the operator could do nothing about them.
+            if (oneReplica && image.brokers().all().size() > 1 && !OwnTopics.reserved(topic.name())) {
+                unreplicated.add(topic.name());
+            }
+        }
+        add(troubles, "partitions without a leader", offline);
+        add(troubles, "partitions below min.insync.replicas", underMinIsr);
+        add(troubles, "topics with only one replica", unreplicated);
+        return troubles;
+    }
+
+    private static void add(List<String> troubles, String kind, List<String> names) {
+        if (!names.isEmpty()) {
+            List<String> shown = names.stream().sorted().limit(NAMES_MAX).toList();
+            int others = names.size() - shown.size();
+            troubles.add(kind + ": " + String.join(", ", shown) + (others == 0 ? "" : " and " + others + " more"));
+        }
+    }
+}

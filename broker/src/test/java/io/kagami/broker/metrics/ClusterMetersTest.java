@@ -1,0 +1,119 @@
+package io.kagami.broker.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.broker.cluster.Placement;
+import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.Registration;
+import io.kagami.broker.core.cluster.ReplicationChange;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The gauges and the health lines of node 1. */
+class ClusterMetersTest {
+    private final MeterRegistry registry = new SimpleMeterRegistry();
+    private RaftCluster cluster;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        cluster = RaftCluster.start(directory, 1, null, InstantSource.system(), failure -> {
+            throw new AssertionError(failure);
+        });
+        new ClusterMeters(cluster).bindTo(registry);
+        join(1);
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    private void change(ReplicationChange change) {
+        cluster.changeReplication(change).toCompletableFuture().join();
+    }
+
+    private void join(int id) {
+        change(new ReplicationChange.BrokerRegistered(
+                new Registration(id, Uuid.randomUuid(), true, Map.of(), null, 2, false, Registration.VERSION), -1));
+        change(new ReplicationChange.BrokerUnfenced(id, cluster.image().brokers().epoch(id)));
+    }
+
+    private Uuid create(String topic, int partitions, Integer... replicas) {
+        return cluster.createTopic(
+                        topic, partitions, Map.of(), Placement.manual(Collections.nCopies(partitions, List.of(replicas))))
+                .toCompletableFuture()
+                .join()
+                .topics()
+                .get(topic)
+                .id();
+    }
+
+    private Map<String, Integer> gauges() {
+        Map<String, Integer> values = new HashMap<>();
+        registry.forEachMeter(meter -> values.put(
+                meter.getId().getName().replace("kagami.", ""),
+                (int) meter.measure().iterator().next().getValue()));
+        return values;
+    }
+
+    @Test
+    void aSingleNodeIsItsOwnControllerAndHasNoTroubles() {
+        create("t", 2, 1);
+        assertThat(gauges())
+                .containsAllEntriesOf(Map.of(
+                        "replicas", 2,
+                        "leader.partitions", 2,
+                        "under.replicated.partitions", 0,
+                        "under.min.isr.partitions", 0,
+                        "offline.partitions", 0,
+                        "active.controller", 1,
+                        "raft.leader", 1,
+                        "raft.voters", 1));
+        assertThat(ClusterHealth.troubles(cluster.image(), "")).isEmpty();
+        assertThat(registry.getMeters()).allMatch(meter -> meter.getId().getDescription() != null);
+    }
+
+    @Test
+    void aFencedBrokerShowsInTheCountsAndTheTroubles() {
+        join(2);
+        join(3);
+        create("three", 1, 1, 2, 3);
+        create("two", 1, 1, 3);
+        create("followed", 1, 2, 1, 3);
+        create("lone", 7, 3);
+        PartitionId growing = new PartitionId(create("growing", 1, 1), 0);
+        change(new ReplicationChange.PartitionsReassigned(
+                List.of(new ReplicationChange.Reassignment(growing, List.of(1, 2)))));
+        assertThat(gauges()).containsEntry("under.replicated.partitions", 0);
+
+        change(new ReplicationChange.BrokerFenced(3, cluster.image().brokers().epoch(3)));
+        assertThat(gauges())
+                .containsAllEntriesOf(Map.of(
+                        "replicas", 4,
+                        "leader.partitions", 3,
+                        "under.replicated.partitions", 2,
+                        "under.min.isr.partitions", 1,
+                        "reassigning.partitions", 1,
+                        "offline.partitions", 7,
+                        "active.brokers", 2,
+                        "fenced.brokers", 1));
+        assertThat(ClusterHealth.troubles(cluster.image(), "No leader."))
+                .containsExactly(
+                        "metadata cannot change: No leader.",
+                        "partitions without a leader: lone-0, lone-1, lone-2, lone-3, lone-4 and 2 more",
+                        "partitions below min.insync.replicas: two-0",
+                        "topics with only one replica: growing, lone");
+    }
+}
