@@ -1,5 +1,11 @@
 package io.kagami.broker;
 
+import io.kagami.broker.core.cluster.Registration;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.broker.core.cluster.SecurityState;
+import io.kagami.broker.core.cluster.Brokers;
+import io.kagami.broker.config.PeerConfig;
+import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.BrokerConfig.Listener;
 import io.kagami.broker.api.ApiVersionsHandler;
 import io.kagami.broker.api.Apis;
@@ -49,6 +55,7 @@ import io.kagami.broker.net.SocketServer;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.peer.Peers;
 import io.kagami.broker.quota.ClientQuotas;
 import io.kagami.broker.time.AwakeTime;
 import io.kagami.broker.time.Clocks;
@@ -123,7 +130,12 @@ public final class Broker implements AutoCloseable {
     private final AtomicReference<String> missing = new AtomicReference<>("starting");
     private SocketServer server;
     private InetSocketAddress metricsAddress;
-    private Cluster cluster;
+    private volatile RaftCluster cluster;
+private ClusterMember member;
+private volatile String clusterId;
+private boolean served;
+private boolean stoppedCleanly = true;
+    private ClusterNetwork network;
     private BrokerSecurity security;
     private PartitionTable partitions;
     private volatile LogDirectory dataDirectories;
@@ -157,10 +169,11 @@ public final class Broker implements AutoCloseable {
     private void start() throws IOException {
         config.warnings().forEach(LOG::warn);
         security = begun(
-                "security", new BrokerSecurity(config, () -> cluster.image().security(), clock, registry));
+                "security", new BrokerSecurity(config, this::securityState, clock, registry));
         listen();
         missing.set("opening the metadata in " + config.metadataDir());
         MetadataDirectory.prepare(config);
+        startNetwork();
         cluster = begun(
                 "metadata",
                 RaftCluster.start(
@@ -168,8 +181,13 @@ public final class Broker implements AutoCloseable {
                         config.nodeId(),
                         config.clusterId(),
                         clock,
-                        failure -> fatal.accept("the metadata log failed", failure)));
+                        failure -> fatal.accept("the metadata log failed", failure),
+                        new ControllerLink(config.cluster(), network, id -> clusterId = id, missing::set)));
         live.adopt(cluster.image());
+        Clocks clocks = clocks();
+        missing.set("registering with the cluster");
+        member = begun("replication", new ClusterMember(config, live, endpoints(), cluster, network, clocks::awakeMs, fatal));
+        begun("clean shutdown mark", this::markCleanShutdown);
         missing.set("recovering the logs in " + config.logDirs());
         LogDirectories logs = begun(
                 "logs",
@@ -179,8 +197,8 @@ public final class Broker implements AutoCloseable {
         begun("connections", server::closeConnections);
         PartitionLoops loops = begun("partition loops", new PartitionLoops(config.partitionLoops(), fatal));
         partitions = new PartitionTable(
-                logs, loops, this::logOptions, () -> live.now().topicDefaults());
-        begun("partitions", partitions::close);
+                logs, loops, this::logOptions, () -> live.now().topicDefaults(), member.localNode());
+begun("partitions", partitions::close);
         cluster.prepare((before, after) -> {
             live.adopt(after);
             partitions.follow(before, after);
@@ -191,9 +209,7 @@ public final class Broker implements AutoCloseable {
         BrokerConfig.Cleaning cleaning = config.cleaning();
         MoveLoops moves = begun("moves", new MoveLoops(logs.moves(), partitions::movable));
         live.follow(now -> moves.bytesPerSecond(live.moveBytesPerSecond()));
-        Clocks clocks = clocks();
-        begun("housekeeping", new HousekeepingLoop(partitions, logs, moves, clocks, cleaning.retentionEveryMs()))
-                .start();
+        begun("housekeeping", new HousekeepingLoop(partitions, logs, moves, clocks, cleaning.retentionEveryMs())).start(() -> member.checkpoint(partitions));
         if (cleaning.enabled()) {
             CleanerLoop cleaner =
                     begun("cleaner", cleaner(cleanerSettings(live.now().cleaning()), clocks.settled()));
@@ -203,10 +219,32 @@ public final class Broker implements AutoCloseable {
         Handler audited = new MirrorAudit(Apis.of(families(logs, moves, clocks))::apply, security.audit());
         Handler authorized = security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image) : audited;
         apis.set(new ClientQuotas(authorized, () -> cluster.image().security(), registry));
+        network.serve(authorized::handle);
         writePorts();
+        missing.set("waiting to be unfenced by the controller quorum");
+        member.serve(partitions);
+        begun("watermark checkpoint", () -> member.checkpoint(partitions));
+        begun("leaderships", member::handOver);
+        served = true;
         server.start();
         missing.set(null);
         LOG.info("ready: {}", describe());
+    }
+
+    private Map<String, Registration.Endpoint> endpoints() {
+        Map<String, Registration.Endpoint> endpoints = new HashMap<>();
+        for (Listener listener : config.listeners()) {
+            HostPort address = advertised(listener.name());
+            endpoints.put(listener.name(), new Registration.Endpoint(address.host(), address.port()));
+        }
+        return endpoints;
+    }
+
+    /** A start that failed has closed its logs cleanly too, but may hide a crash that the cluster does not know of. */
+    private void markCleanShutdown() throws IOException {
+        if (served && stoppedCleanly) {
+            member.markCleanShutdown();
+        }
     }
 
     private CompletionStage<Void> raiseLeaderEpochs(List<LeaderEpochRaised> raises) {
@@ -273,6 +311,28 @@ public final class Broker implements AutoCloseable {
         }
     }
 
+    /** The controller listener accepts connections before the metadata log is open. */
+    private void startNetwork() throws IOException {
+        network = begun(
+                "cluster network",
+                ClusterNetwork.start(
+                        PeerConfig.of(config),
+                        security::openController,
+                        () -> clusterId == null ? config.clusterId() : clusterId,
+                        () -> cluster == null ? Brokers.NONE : cluster.image().brokers()));
+        server.expectBrokers(network::expectsPeers);
+    }
+
+    private Handler apiVersions() {
+        Handler versions = new ApiVersionsHandler(() -> cluster.image().clusterId(), config.nodeId());
+        return (request, session) ->
+                versions.handle(request, session).thenApply(response -> network.recognizePeer(request, session, response));
+    }
+
+    private SecurityState securityState() {
+        return cluster == null ? SecurityState.EMPTY : cluster.image().security();
+    }
+
     private Clocks clocks() {
         AwakeTime time = new AwakeTime(System::nanoTime);
         // on a thread that hears the clients whose deadlines it is for
@@ -294,17 +354,18 @@ public final class Broker implements AutoCloseable {
                         config.nodeId(),
                         advertised(listener).host(),
                         advertised(listener).port()),
-                () -> Instant.ofEpochMilli(clocks.awakeMs()));
+                () -> Instant.ofEpochMilli(clocks.awakeMs()), member.leaderThrottle());
         cluster.listen(fetch::follow);
         OffsetsHandler offsets = new OffsetsHandler(partitions, inflatedBytesMax);
-        GroupApis groups =
-                begun("coordinators", GroupApis.start(cluster, partitions, groupOptions(), txnOptions(), clocks));
+        
+        GroupApis groups = begun(
+                "coordinators", GroupApis.start(cluster, partitions, network.peers(), groupOptions(), txnOptions(), clocks));
         coordinators = groups;
         LogDirsHandler directories = new LogDirsHandler(logs, partitions, moves::look);
         List<Map<Short, Handler>> families = new ArrayList<>();
         families.add(Map.of(
                 ApiKeys.API_VERSIONS.id,
-                new ApiVersionsHandler(() -> cluster.image().clusterId(), config.nodeId()),
+                apiVersions(),
                 ApiKeys.PRODUCE.id,
                 new ProduceHandler(partitions, groups.transactions(), inflatedBytesMax, clock),
                 ApiKeys.FETCH.id,
@@ -321,6 +382,7 @@ public final class Broker implements AutoCloseable {
                 (Handler) directories::alter,
                 ApiKeys.DESCRIBE_QUORUM.id,
                 new QuorumHandler(cluster, this::advertised, clock)));
+        families.add(Map.of(PrivateApi.NODE_MESSAGES.key(), ClusterNetwork::refuseNodeMessages));
         families.add(groups.handlers());
         SecurityWriter securityWriter = new SecurityWriter(cluster, security.audit());
         families.add(SecurityApis.handlers(securityWriter, security.authorizer().isPresent()));
@@ -346,7 +408,7 @@ public final class Broker implements AutoCloseable {
         partitions.phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
         groups.openTransactions();
-        families.add(mirrors.handlers(admission));
+        families.add(mirrors.handlers(admission, network.peers()));
         families.add(MetadataApis.handlers(
                 cluster,
                 new MetadataOptions(
@@ -430,13 +492,14 @@ public final class Broker implements AutoCloseable {
                 wanted.offsetsRetentionMs());
         return GroupOptions.defaults(this::advertised)
                 .with(limits, wanted.offsetsPartitions(), wanted.offsetsRetentionEveryMs())
+                .withReplicationFactor(config.cluster().offsetsReplicationFactor())
                 .with(() -> live.now().groups().consumers());
     }
 
     private TxnOptions txnOptions() {
         BrokerConfig.Transactions wanted = config.transactions();
         return new TxnOptions(
-                new TxnTopic(wanted.statePartitions()),
+                new TxnTopic(wanted.statePartitions(), config.cluster().transactionsReplicationFactor()),
                 new TxnLimits(wanted.timeoutMaxMs(), wanted.idExpirationMs(), TxnLimits.DEFAULT.idsMax()));
     }
 
@@ -565,16 +628,16 @@ public final class Broker implements AutoCloseable {
     /** As {@link #close}; false when a part failed to stop, which is in the log. */
     boolean stop() {
         missing.set("stopping");
-        boolean clean = true;
+        
         while (!started.isEmpty()) {
             Part part = started.pop();
             try {
                 part.closing().close();
             } catch (Exception | Error e) {
-                clean = false;
+                stoppedCleanly = false;
                 LOG.error("stopping the {} failed", part.name(), e);
             }
         }
-        return clean;
+        return stoppedCleanly;
     }
 }

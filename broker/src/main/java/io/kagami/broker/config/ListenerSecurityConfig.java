@@ -1,5 +1,7 @@
 package io.kagami.broker.config;
 
+import io.kagami.protocol.security.SecurityPolicy;
+import io.kagami.protocol.security.SecurityKeys;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.ServerTls;
 import java.util.HashMap;
@@ -35,6 +37,51 @@ public final class ListenerSecurityConfig {
         return Stream.of(SecurityProtocol.values())
                 .filter(each -> each.name.equalsIgnoreCase(mapped))
                 .findFirst();
+    }
+
+    /** As in Kafka, a controller listener is PLAINTEXT by default only if no protocol is mapped and no listener is secured. */
+    static Optional<SecurityProtocol> controllerProtocolOf(String listener, String protocolMap, String listeners) {
+        boolean plain = protocolMap.isEmpty()
+                && ValueRule.split(listeners).stream()
+                        .flatMap(each -> protocolOf(each.split(":", 2)[0], "").stream())
+                        .allMatch(SecurityProtocol.PLAINTEXT::equals);
+        return protocolOf(listener, protocolMap)
+                .or(() -> plain ? Optional.of(SecurityProtocol.PLAINTEXT) : Optional.empty());
+    }
+
+    /** The mechanism with which this node logs in to the same listener of a peer; empty without SASL. */
+    String peerMechanism(String key) {
+        String wanted = value(null, key).toUpperCase(Locale.ROOT);
+        return wanted.isEmpty() || !usesSasl()
+                ? mechanisms().stream().findFirst().orElse("")
+                : wanted;
+    }
+
+    /** As in Kafka, a node is a client of its peers with the listener's own key store, trust store and JAAS entry. Loaded on first use. */
+    ClientSecurity peerLogin(String mechanismKey) {
+        return isSecured()
+                ? ClientSecurity.deferred(() -> clientConfigs(peerMechanism(mechanismKey)), SecurityPolicy.local())
+                : ClientSecurity.PLAINTEXT;
+    }
+
+    private Map<String, String> clientConfigs(String mechanism) {
+        Map<String, String> configs = new HashMap<>(Map.of(SecurityKeys.PROTOCOL, protocol.name));
+        if (usesTls()) {
+            configs.putAll(tls());
+            configs.put(ListenerKey.HOST_NAME_CHECK, value(null, ListenerKey.HOST_NAME_CHECK));
+        }
+        if (usesSasl()) {
+            configs.putAll(sasl(mechanism));
+            configs.put("sasl.mechanism", mechanism);
+            // Verifying the token is the peer's job.
+            configs.keySet().removeIf(key -> key.startsWith("sasl.oauthbearer.jwks."));
+        }
+        return configs;
+    }
+
+    /** Whether a client must present a password, token, ticket or certificate. */
+    boolean authenticates() {
+        return usesSasl() || (usesTls() && value(null, ServerTls.CLIENT_AUTH).equalsIgnoreCase("required"));
     }
 
     public String name() {
