@@ -112,7 +112,21 @@ class FormatVersionsIT {
     }
 
     @Test
-    void version3KeepsItsCredentialsAclsAndQuotas() throws Exception {
+    @FullTier
+    void version4KeepsItsVotersAndReplicasAtOtherAddresses() throws Exception {
+        try (KagamiCluster cluster = KagamiCluster.stopped("format-4", 3, Map.of())) {
+            for (int id : cluster.ids()) {
+                unzip(4, "node" + id, cluster.node(id));
+            }
+            cluster.start();
+            cluster.awaitInSync();
+            assertThat(cluster.voters()).containsOnlyKeys(1, 2, 3);
+            assertThat(values(cluster.node(3), "orders", "read_committed")).containsExactly("a", "b", "c");
+            cluster.assertReplicasIdentical();
+        }
+    }
+
+    @Test void version3KeepsItsCredentialsAclsAndQuotas() throws Exception {
         try (SecuredKagami kagami = new SecuredKagami("format-3").scramListener()) {
             unzip(3, "secured", kagami.process());
             kagami.start();

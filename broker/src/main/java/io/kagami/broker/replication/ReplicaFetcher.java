@@ -59,7 +59,8 @@ final class ReplicaFetcher {
     /** Whether a connection attempt, a request, its appends or a reconnect delay is in progress. */
     private boolean busy;
 
-    private boolean failing;
+    private boolean timerSet;
+private boolean failing;
     private boolean closed;
 
     ReplicaFetcher(int leader, FetcherContext context) {
@@ -101,7 +102,10 @@ final class ReplicaFetcher {
         }
         long waitMs = admitWaiting();
         if (session.isEmpty()) {
-            context.schedule(this::pump, waitMs);
+            if (!timerSet) {
+                timerSet = true;
+                context.schedule(this::onTimer, waitMs);
+            }
             return;
         }
         busy = true;
@@ -120,7 +124,12 @@ final class ReplicaFetcher {
         }
     }
 
-    private synchronized void resume() {
+    private synchronized void onTimer() {
+timerSet = false;
+pump();
+}
+
+private synchronized void resume() {
         busy = false;
         pump();
     }

@@ -110,7 +110,7 @@ private final FetchSessions sessions;
             turn.partitions().forEach(wanted -> denied.put(wanted, FetchReader.denied(wanted).data()));
             return CompletableFuture.completedFuture(turn.answer(denied));
         }
-        FollowerReader follower = replica < 0 ? null : new FollowerReader(reader, throttle, replica, body.replicaState().replicaEpoch());
+        FollowerReader follower = replica < 0 ? null : new FollowerReader(reader, throttle, replica, body.replicaState().replicaEpoch(), session.isBroker());
         Waiting waiting = new Waiting(request.version(), body, turn, session, follower);
         waiting.look();
         return waiting.answer;

@@ -27,8 +27,11 @@ final class FollowerReader {
     private final ReplicationThrottle throttle;
     private final int follower;
     private final long brokerEpoch;
+private final boolean isPeer;
 
-    FollowerReader(FetchReader reader, ReplicationThrottle throttle, int follower, long brokerEpoch) {
+    /** @param isPeer whether the request came from a broker on the inter-broker listener; nobody else may acknowledge records */
+FollowerReader(FetchReader reader, ReplicationThrottle throttle, int follower, long brokerEpoch, boolean isPeer) {
+this.isPeer = isPeer;
         this.reader = reader;
         this.throttle = throttle;
         this.follower = follower;
@@ -39,7 +42,7 @@ final class FollowerReader {
     Found read(Wanted wanted, boolean arrived, int bytesMax, boolean atLeastOne) {
         Partition partition = reader.find(wanted.key()).orElse(null);
         if (!(partition instanceof Replica replica)
-                || wanted.currentLeaderEpoch() < 0
+                || !isPeer || wanted.currentLeaderEpoch() < 0
                 || !replica.role().image().replicas().contains(follower)
                 || follower == replica.role().image().leader()) {
             // As in Kafka, a follower with an epoch may be ahead of this broker's metadata.
