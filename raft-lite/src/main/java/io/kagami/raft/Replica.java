@@ -175,12 +175,10 @@ public final class Replica {
         }
         if (consensus != null) {
             workAsMember();
+            handover.transfer(consensus);
+            replicate();
         } else if (observer != null) {
             observer.work();
-        }
-        handover.work(consensus);
-        if (consensus != null) {
-            replicate();
         }
         Node leader = leader();
         if (leader == null) {
@@ -197,6 +195,7 @@ public final class Replica {
         quorum = view();
         log.observe(quorum);
         proposer.complete(quorum.problem());
+        handover.complete(consensus);
         voterChanges.complete(leading() ? consensus.term() : -1);
     }
 

@@ -12,7 +12,10 @@ import io.microraft.model.persistence.RaftTermPersistentState;
 import java.util.ArrayList;
 import java.util.List;
 
-/** MicroRaft's store on top of a {@link RaftStore}. Appends and truncations are collected until the next flush. */
+/**
+ * MicroRaft's store on top of a {@link RaftStore}. Every write waits for the next flush, which precedes every message, so a new term
+ * and its vote are written together.
+ */
 final class StoreAdapter implements io.microraft.persistence.RaftStore {
     private static final long NO_TRUNCATION = Long.MAX_VALUE;
     private static final int GROUP_BYTES_MAX = 32 << 20;
@@ -22,6 +25,7 @@ final class StoreAdapter implements io.microraft.persistence.RaftStore {
     private final List<Entry> unflushed = new ArrayList<>();
     private long truncateFrom = NO_TRUNCATION;
     private HardState hardState;
+    private boolean hardStateChanged;
 
     StoreAdapter(RaftStore store, HardState hardState, FailureLatch latch) {
         this.store = store;
@@ -42,15 +46,14 @@ final class StoreAdapter implements io.microraft.persistence.RaftStore {
     void installSnapshot(Snapshot snapshot) {
         unflushed.clear();
         truncateFrom = NO_TRUNCATION;
+        flush();
         store.installSnapshot(snapshot);
     }
 
     @Override
     public void persistAndFlushTerm(RaftTermPersistentState state) {
-        latch.run(() -> {
-            hardState = new HardState(state.getTerm(), Endpoint.member(state.getVotedFor()), hardState.seat());
-            store.saveHardState(hardState);
-        });
+        hardState = new HardState(state.getTerm(), Endpoint.member(state.getVotedFor()), hardState.seat());
+        hardStateChanged = true;
     }
 
     @Override
@@ -67,6 +70,10 @@ final class StoreAdapter implements io.microraft.persistence.RaftStore {
     @Override
     public void flush() {
         latch.run(() -> {
+            if (hardStateChanged) {
+                store.saveHardState(hardState);
+                hardStateChanged = false;
+            }
             if (truncateFrom != NO_TRUNCATION) {
                 store.truncateFrom(truncateFrom);
                 truncateFrom = NO_TRUNCATION;

@@ -35,27 +35,30 @@ public final class Handover {
         return outcome;
     }
 
-    /** @param consensus null on an observer */
-    public void work(Consensus consensus) {
-        if (outcome == null) {
-            return;
-        }
-        boolean late = clockMs.getAsLong() >= deadlineMs;
-        if (consensus == null || !consensus.isLeader()) {
-            if (consensus == null || consensus.leader() != null || late) {
-                take().complete(null);
-            }
-        } else if (late) {
-            take().completeExceptionally(new ProposalFailed(
-                    Reason.OUTCOME_UNKNOWN,
-                    "No follower took over the leadership within " + TIMEOUT_MS / 1000
-                            + " s. Check that the other voters are running and reachable."));
-        } else if (consensus.commitIndex() == consensus.lastIndex()) {
+    /** Asks the follower that has the whole log and was heard last to start an election. */
+    public void transfer(Consensus consensus) {
+        if (outcome != null && consensus.isLeader() && consensus.commitIndex() == consensus.lastIndex()) {
             consensus.membership().voters().stream()
                     .filter(voter -> !voter.sameAs(consensus.self()) && links.live(voter.node()))
                     .filter(voter -> consensus.matchIndex(voter) == consensus.lastIndex())
                     .min(Comparator.comparingLong((Member voter) -> links.silentMs(voter.node())))
                     .ifPresent(consensus::transferLeadership);
+        }
+    }
+
+    /** @param consensus null on an observer */
+    public void complete(Consensus consensus) {
+        if (outcome == null) {
+            return;
+        }
+        boolean late = clockMs.getAsLong() >= deadlineMs;
+        if (consensus == null || (!consensus.isLeader() && (consensus.leader() != null || late))) {
+            take().complete(null);
+        } else if (late) {
+            take().completeExceptionally(new ProposalFailed(
+                    Reason.OUTCOME_UNKNOWN,
+                    "No follower took over the leadership within " + TIMEOUT_MS / 1000
+                            + " s. Check that the other voters are running and reachable."));
         }
     }
 
