@@ -3,6 +3,7 @@ package io.kagami.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.ByteBuffer;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.codec.FrameDecoder;
 import io.kagami.protocol.codec.MalformedFrame;
@@ -76,6 +77,9 @@ class PrivateMessagesTest {
                     .isInstanceOf(MalformedFrame.class)
                     .hasMessageContaining("CreateClusterMirror");
         }
+        assertThatThrownBy(() -> decode(PrivateApi.NODE_MESSAGES, "00" + "0000" + "02" + "ffffffff07"))
+                .isInstanceOf(MalformedFrame.class)
+                .hasMessageContaining("bytes where 0 remain");
         // 100000 names of one letter: two bytes each, and 78 in memory
         StringBuilder many = new StringBuilder("0261a18d06");
         many.append("0261".repeat(100_000)).append("0100");
@@ -120,6 +124,11 @@ class PrivateMessagesTest {
     }
 
     private Object sample(Type type) throws ReflectiveOperationException {
+        if (type == ByteBuffer.class) {
+            byte[] bytes = new byte[random.nextInt(300)];
+            random.nextBytes(bytes);
+            return ByteBuffer.wrap(bytes);
+        }
         if (type instanceof ParameterizedType generic) {
             int size = random.nextInt(4);
             if (generic.getRawType() == Map.class) {

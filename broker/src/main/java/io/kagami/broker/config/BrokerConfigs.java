@@ -91,8 +91,14 @@ public final class BrokerConfigs {
             String id = Integer.toString(cluster.nodeId());
             fact(all, "node.id", ConfigType.INT, id, "ID of this broker.");
             fact(all, "broker.id", ConfigType.INT, id, "ID of this broker.");
-            String minIsr = cluster.image().brokers().nodes().size() > 1 ? "2" : "1";
+            boolean singleNode = cluster.image().brokers().singleNode();
+            String minIsr = singleNode ? "1" : "2";
             fact(all, "transaction.state.log.min.isr", ConfigType.INT, minIsr, "2, capped at the number of replicas.");
+            if (singleNode) {
+                factUnlessSet(all, BrokerKey.PROCESS_ROLES, BrokerKey.PROCESS_ROLES.defaultValue());
+                factUnlessSet(all, BrokerKey.OFFSETS_REPLICAS, "1");
+                factUnlessSet(all, BrokerKey.TRANSACTION_REPLICAS, "1");
+            }
         }
         DescribeConfigsResult result = new DescribeConfigsResult();
         all.forEach((key, config) -> {
@@ -103,6 +109,14 @@ public final class BrokerConfigs {
             }
         });
         return result;
+    }
+
+    /** A single node reports what the file of a single Kafka node must set. */
+    private void factUnlessSet(Map<String, DescribeConfigsResourceResult> all, BrokerKey key, String value) {
+        BrokerSetting setting = settings.get(key.key());
+        if (setting == null || setting.inFile() == null) {
+            fact(all, key.key(), ConfigResults.typeOf(key.rule().type()), value, key.doc());
+        }
     }
 
     /** What tools of Kafka's look for, and no file can set. */
@@ -195,7 +209,7 @@ public final class BrokerConfigs {
 
     /** Every node computes elections from the same metadata, so their settings cannot differ between brokers. */
     private Optional<Refusal> clusterWideOnly(String name, Map<String, String> changes) {
-        if (name.isEmpty() || cluster.image().brokers().nodes().size() <= 1) {
+        if (name.isEmpty() || cluster.image().brokers().singleNode()) {
             return Optional.empty();
         }
         return Stream.of(BrokerKey.MIN_IN_SYNC.key(), BrokerKey.UNCLEAN_ELECTION.key())

@@ -134,6 +134,11 @@ public final class ClusterNetwork implements AutoCloseable {
         apis.serve(handler);
     }
 
+    /** Sends one of the requests of {@link #serve} to a controller listener. This also reaches a node that is not a broker. */
+    public CompletionStage<ApiMessage> requestController(String address, ApiMessage request) {
+        return channel.request(address, request);
+    }
+
     /** Whether other brokers connect to this listener. */
     public boolean expectsPeers(String listener) {
         return listener.equals(settings.interBrokerListener()) && !brokers.get().singleNode();

@@ -1,5 +1,10 @@
 package io.kagami.broker.peer;
 
+import org.apache.kafka.common.protocol.ApiMessage;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CompletableFuture;
+import io.kagami.protocol.client.HostPort;
+import io.kagami.protocol.client.NettyConnection;
 import io.kagami.broker.peer.PeerProblems.Problem;
 import io.kagami.protocol.client.AdvertisedHosts;
 import io.kagami.protocol.client.ClientOptions;
@@ -21,12 +26,14 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
     /** A peer responds without waiting for anything, so a longer silence means a dead process or a broken route. */
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration IDLE = Duration.ofMinutes(5);
     private static final int RESPONSE_BYTES_MAX = 1 << 20;
 
     private record Route(String address, Kind kind) {}
 
     private final ClientOptions options;
+    private final ClientOptions requestOptions;
     private final Supplier<String> clusterId;
     private final LazyEventLoops loops = new LazyEventLoops(1, "controller-client");
     private final PeerProblems problems = new PeerProblems(System::nanoTime);
@@ -35,17 +42,22 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
 
     NettyControllerChannel(PeerSettings settings, Supplier<String> clusterId) {
         this.clusterId = clusterId;
-        this.options = new ClientOptions(
+        this.options = options(settings, TIMEOUT);
+        this.requestOptions = options(settings, REQUEST_TIMEOUT);
+    }
+
+    private static ClientOptions options(PeerSettings settings, Duration requestTimeout) {
+        return new ClientOptions(
                 List.of(),
                 "kagami-node-" + settings.nodeId(),
-                TIMEOUT,
+                requestTimeout,
                 TIMEOUT,
                 -1,
                 RESPONSE_BYTES_MAX,
                 IDLE,
                 AdvertisedHosts.ANY,
                 settings.controllerLogin(),
-                TIMEOUT);
+                requestTimeout);
     }
 
     @Override
@@ -62,6 +74,21 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
                     .offer(message);
         } catch (RejectedExecutionException e) {
             LOG.debug("Dropping a {} message to {}: this node is shutting down", kind, address);
+        }
+    }
+
+    /** Opens a connection for this one request, which may wait for a commit. */
+    CompletionStage<ApiMessage> request(String address, ApiMessage request) {
+        try {
+            return NettyConnection.connect(requestOptions, HostPort.parse(address, -1), loops.get())
+                    .thenCompose(connection -> connection.send(request).whenComplete((reply, failure) -> connection.close()))
+                    .thenApply(reply -> {
+                        try (reply) {
+                            return reply.body();
+                        }
+                    });
+        } catch (IllegalArgumentException | RejectedExecutionException e) {
+            return CompletableFuture.failedFuture(e);
         }
     }
 

@@ -1,2 +1,2 @@
-/** Connections to the other nodes of the cluster. */
+/** Connections to the other nodes of the cluster. {@link io.kagami.broker.peer.ClusterNetwork} builds them. */
 package io.kagami.broker.peer;

@@ -107,6 +107,7 @@ class ClusterConfigTest {
             delimiter = '|',
             value = {
                 "listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://:2; advertised.listeners=CONTROLLER://n1:2 | allow.plaintext=true",
+                "listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://192.0.2.1:2; listener.security.protocol.map=CONTROLLER:SSL | requires no client certificate",
                 "listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://:2 | set advertised.listeners",
                 "listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.1:1 | two listeners use",
                 "listeners=SSL://127.0.0.1:1,CONTROLLER://127.0.0.1:2 | no known security protocol",

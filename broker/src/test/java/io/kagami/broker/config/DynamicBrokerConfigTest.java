@@ -32,6 +32,16 @@ class DynamicBrokerConfigTest {
     }
 
     @Test
+    void theReplicationThrottlesArePerBrokerAndUnlimitedWhenUnset() {
+        change("1", Map.of("leader.replication.throttled.rate", "5"));
+        change("2", Map.of("follower.replication.throttled.rate", "6"));
+        assertThat(live.leaderBytesPerSecond()).isEqualTo(5);
+        assertThat(live.followerBytesPerSecond()).isEqualTo(Long.MAX_VALUE);
+        change(ClusterImage.ALL_BROKERS, Map.of("follower.replication.throttled.rate", "7"));
+        assertThat(live.followerBytesPerSecond()).isEqualTo(7);
+    }
+
+    @Test
     void theOwnSettingHidesThatOfAllBrokersAndThatTheFile() {
         List<String> seen = new ArrayList<>();
         live.follow(now -> seen.add(now.topicDefaults().get("retention.ms")));

@@ -1,9 +1,23 @@
 package io.kagami.broker.peer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.apache.kafka.common.message.FetchRequestData;
+import java.util.Base64;
+import java.security.interfaces.RSAPublicKey;
+import java.security.Signature;
+import java.security.KeyPairGenerator;
+import java.security.KeyPair;
+import java.security.GeneralSecurityException;
+import java.nio.file.Files;
+import io.micrometer.core.instrument.Counter;
+import io.kagami.protocol.security.ScramCredentials;
+import io.kagami.broker.core.cluster.QuotaEntity;
+import io.kagami.broker.core.cluster.ClusterRecord.QuotasChanged;
+import io.kagami.broker.core.cluster.ClusterRecord.CredentialsChanged;
 import io.kagami.broker.ConfigFault;
 import io.kagami.broker.net.ConnectionLimits;
 import io.kagami.broker.peer.ControllerChannel.Kind;
@@ -12,7 +26,6 @@ import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.HostPort;
 import io.kagami.protocol.client.NettyConnection;
-import io.kagami.protocol.client.Reply;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -157,6 +170,88 @@ class ClusterNetworkTest {
     }
 
     @Test
+    void brokersLogInWithScramWhileTheQuorumUsesPlain() throws IOException {
+        String scram = String.join(
+                "\n",
+                secured("SASL_PLAINTEXT"),
+                "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512",
+                "sasl.mechanism.inter.broker.protocol=SCRAM-SHA-512",
+                "listener.name.broker.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule"
+                        + " required username=\"replicator\" password=\"secret\";");
+        TestNode sender = node(1, scram);
+        TestNode receiver = node(2, scram);
+        sendUntilDelivered(sender, receiver);
+        sender.register(2, receiver.brokerPort);
+        assertThatThrownBy(request(sender, 2, "g")::join).hasMessageContaining("that the user exists");
+        receiver.apply(new CredentialsChanged(
+                "replicator",
+                Map.of("SCRAM-SHA-512", ScramCredentials.fromPassword("SCRAM-SHA-512", "secret", 4096)),
+                "seed"));
+        request(sender, 2, "g").join();
+        assertThat(receiver.served).extracting(TestNode.Served::principal).containsExactly("User:replicator");
+    }
+
+    @Test
+    void nodesLogInWithASignedToken() throws IOException, GeneralSecurityException {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+        generator.initialize(2048);
+        KeyPair keys = generator.generateKeyPair();
+        byte[] modulus = ((RSAPublicKey) keys.getPublic()).getModulus().toByteArray();
+        Path jwks = Files.writeString(
+                dir.resolve("jwks"),
+                "{\"keys\":[{\"kty\":\"RSA\",\"kid\":\"k\",\"e\":\"AQAB\",\"n\":\"" + base64(modulus) + "\"}]}");
+        String signed = base64("{\"alg\":\"RS256\",\"kid\":\"k\"}".getBytes(UTF_8)) + "."
+                + base64("{\"sub\":\"node\",\"aud\":\"a\",\"iss\":\"i\",\"iat\":1,\"exp\":9000000000}".getBytes(UTF_8));
+        Signature signature = Signature.getInstance("SHA256withRSA");
+        signature.initSign(keys.getPrivate());
+        signature.update(signed.getBytes(UTF_8));
+        Path token = Files.writeString(dir.resolve("token"), signed + "." + base64(signature.sign()));
+        String oauth = String.join(
+                "\n",
+                secured("SASL_PLAINTEXT"),
+                "sasl.enabled.mechanisms=OAUTHBEARER",
+                "sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;",
+                "sasl.oauthbearer.jwks.endpoint.url=file:" + jwks,
+                "sasl.oauthbearer.token.endpoint.url=file:" + token,
+                "sasl.oauthbearer.expected.audience=a",
+                "sasl.oauthbearer.expected.issuer=i");
+        TestNode sender = node(1, oauth);
+        TestNode receiver = node(2, oauth);
+        sender.register(2, receiver.brokerPort);
+        request(sender, 2, "g").join();
+        assertThat(receiver.served).containsExactly(new TestNode.Served(describe("g"), "User:node", true));
+        sendUntilDelivered(sender, receiver);
+    }
+
+    private static String base64(byte[] bytes) {
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
+    }
+
+    @Test
+    void quotasThrottleClientsButNotBrokers() throws IOException {
+        TestNode sender = node(1);
+        TestNode receiver = node(2);
+        receiver.apply(
+                new QuotasChanged(new QuotaEntity(QuotaEntity.DEFAULT, null), Map.of("consumer_byte_rate", "1")));
+        Counter throttled = receiver.meters
+                .get("kagami.client.throttle")
+                .tag("quota", "consumer_byte_rate")
+                .counter();
+        sender.register(2, receiver.brokerPort);
+        sender.network
+                .peers()
+                .request(2, new FetchRequestData())
+                .toCompletableFuture()
+                .join();
+        assertThat(throttled.count()).isZero();
+        client("127.0.0.1:" + receiver.brokerPort)
+                .send(new FetchRequestData())
+                .join()
+                .close();
+        assertThat(throttled.count()).isPositive();
+    }
+
+    @Test
     void aWrongPasswordIsExplainedAndNotPrinted() throws IOException {
         TestNode sender = node(1, secured("SASL_SSL"), login("canary"));
         TestNode receiver = node(2, secured("SASL_SSL"));
@@ -256,11 +351,12 @@ class ClusterNetworkTest {
         assertThatThrownBy(client(node.address()).send(new DescribeQuorumRequestData())::join)
                 .hasMessageContaining("closed by the peer");
         node.network.serve((request, session) -> completedFuture(new DescribeQuorumResponseData()));
-        try (Connection admin = client(node.address());
-                Reply reply = admin.send(new DescribeQuorumRequestData()).join()) {
-            assertThat(reply.body()).isInstanceOf(DescribeQuorumResponseData.class);
-            assertThat(admin.version(ApiKeys.METADATA.id)).isEmpty();
-        }
+        assertThat(node(2).network
+                        .requestController(node.address(), new DescribeQuorumRequestData())
+                        .toCompletableFuture()
+                        .join())
+                .isInstanceOf(DescribeQuorumResponseData.class);
+        assertThat(client(node.address()).version(ApiKeys.METADATA.id)).isEmpty();
     }
 
     @Test

@@ -3,17 +3,17 @@ package io.kagami.broker.peer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.broker.quota.ClientQuotas;
+import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.api.ApiVersionsHandler;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.auth.BrokerSecurity;
 import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.config.PeerConfig;
-import io.kagami.broker.core.cluster.Brokers;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
-import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.net.ConnectionLimits;
 import io.kagami.broker.net.ConnectionRate;
 import io.kagami.broker.net.RequestObserver;
@@ -46,14 +46,14 @@ final class TestNode implements AutoCloseable {
     final List<String> received = new CopyOnWriteArrayList<>();
     final List<Served> served = new CopyOnWriteArrayList<>();
     final ConnectionLimits limits = new ConnectionLimits(new ConnectionLimits.Limits(100, 100, Map.of()));
+    final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     final ClusterNetwork network;
     final int brokerPort;
 
-    private final AtomicReference<Brokers> brokers = new AtomicReference<>(Brokers.NONE);
     private final int id;
     private final BrokerSecurity security;
     private final SocketServer server;
-    private ClusterState state = ClusterState.EMPTY;
+    private volatile ClusterState state = ClusterState.EMPTY;
 
     TestNode(Path dir, int id, String... settings) throws IOException {
         this.id = id;
@@ -68,20 +68,21 @@ final class TestNode implements AutoCloseable {
                         String.join("\n", settings)),
                 "server");
         security = new BrokerSecurity(
-                config, () -> SecurityState.EMPTY, InstantSource.system(), new SimpleMeterRegistry());
+                config, () -> state.security(), InstantSource.system(), meters);
         try {
-            network = ClusterNetwork.start(PeerConfig.of(config), security::openController, clusterId::get, brokers::get);
+            network = ClusterNetwork.start(PeerConfig.of(config), security::openController, clusterId::get, () -> state.brokers());
         } catch (IOException | RuntimeException e) {
             security.close();
             throw e;
         }
         network.channel().receive(Kind.RAFT, message -> received.add(new String(message, UTF_8)));
+        Handler limited = new ClientQuotas(this::handle, () -> state.security(), meters);
         server = new SocketServer(
                 new SocketOptions(1 << 20, -1, -1, -1),
                 limits,
                 new ConnectionRate(Integer.MAX_VALUE),
                 1,
-                this::handle,
+                limited::handle,
                 security::of,
                 RequestObserver.NONE);
         server.expectBrokers(network::expectsPeers);
@@ -113,8 +114,11 @@ final class TestNode implements AutoCloseable {
                 1,
                 false,
                 Registration.VERSION);
-        state = state.apply(state.index() + 1, new BrokerRegistered(registration, -1)).state();
-        brokers.set(state.brokers());
+        apply(new BrokerRegistered(registration, -1));
+    }
+
+    synchronized void apply(ClusterRecord record) {
+        state = state.apply(state.index() + 1, record).state();
     }
 
     String address() {

@@ -1,0 +1,70 @@
+package io.kagami.broker.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.api.BrokerSetting;
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.broker.core.cluster.Registration;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class BrokerConfigsTest {
+    private record Context(
+            Map<String, String> topicDefaults, Map<String, BrokerSetting> brokerConfigs, DynamicConfigValidator changes)
+            implements ConfigContext {}
+
+    /** Of node 1, in a cluster that can only be read. */
+    private static BrokerConfigs configs(int nodes) {
+        ClusterState state = ClusterState.EMPTY;
+        for (int id = 1; id <= nodes; id++) {
+            Registration node =
+                    new Registration(id, new Uuid(1, id), true, Map.of(), null, 1, false, Registration.VERSION);
+            state = state.apply(id, new BrokerRegistered(node, -1)).state();
+        }
+        Map<String, Object> getters = Map.of("image", state, "nodeId", 1);
+        Cluster cluster = (Cluster) Proxy.newProxyInstance(
+                Cluster.class.getClassLoader(),
+                new Class<?>[] {Cluster.class},
+                (proxy, method, arguments) -> getters.get(method.getName()));
+        BrokerConfig file = BrokerConfigReader.parse(List.of("log.dirs=/data"), "f");
+        return new BrokerConfigs(cluster, new Context(Map.of(), file.shown(), new DynamicBrokerConfig(file)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "2, 1, min.insync.replicas, 2, true",
+        "2, 1, unclean.leader.election.enable, true, true",
+        "2, 1, min.insync.replicas, , false",
+        "2, '', min.insync.replicas, 2, false",
+        "1, 1, min.insync.replicas, 2, false"
+    })
+    void electionSettingsCannotDifferBetweenBrokers(
+            int nodes, String broker, String key, String value, boolean refused) {
+        ConfigEdits.Changes change = (keys, now, changes) -> {
+            changes.put(key, value);
+            return Optional.empty();
+        };
+        Refusal refusal = configs(nodes).alter(broker, change, true).join();
+        assertThat(refusal != null).as("%s", refusal).isEqualTo(refused);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1", "3, 3"})
+    void aSingleNodeReportsOneReplicaOfTheOffsetsTopic(int nodes, String factor) {
+        assertThat(configs(nodes)
+                        .describe("1", Set.of("offsets.topic.replication.factor"), false, false)
+                        .configs())
+                .singleElement()
+                .matches(config -> config.value().equals(factor));
+    }
+}
