@@ -83,6 +83,8 @@ public final class ApiTable {
         open(rows, 69, "ConsumerGroupDescribe", 0, 1);
         open(rows, 74, "ListConfigResources", 0, 1);
         open(rows, 75, "DescribeTopicPartitions", 0, 0);
+        open(rows, 80, "AddRaftVoter", 0, 1);
+        open(rows, 81, "RemoveRaftVoter", 0, 0);
         for (PrivateApi api : PrivateApi.values()) {
             rows.add(new Api(api.key(), api.wireName(), (short) 0, (short) 0, (short) 0, Visibility.KAGAMI));
         }

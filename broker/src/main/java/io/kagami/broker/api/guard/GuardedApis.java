@@ -102,6 +102,8 @@ public final class GuardedApis implements Handler {
                     ALTER_PARTITION_REASSIGNMENTS,
                     ELECT_LEADERS,
                     UPDATE_FEATURES,
+                    ADD_RAFT_VOTER,
+                    REMOVE_RAFT_VOTER,
                     UNREGISTER_BROKER -> Guard.cluster(ALTER);
             case DESCRIBE_CLIENT_QUOTAS, LIST_CONFIG_RESOURCES -> Guard.cluster(DESCRIBE_CONFIGS);
             case ALTER_CLIENT_QUOTAS -> Guard.cluster(ALTER_CONFIGS);

@@ -137,6 +137,8 @@ class ChangesOfMirrorTopicsTest {
             "DescribeTransactions",
             "ListTransactions",
             "UpdateFeatures",
+            "AddRaftVoter",
+            "RemoveRaftVoter",
             "UnregisterBroker");
 
     private static final Set<Phase> NEVER = EnumSet.noneOf(Phase.class);
