@@ -43,6 +43,8 @@ import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.core.txn.TxnLimits;
+import io.kagami.broker.metrics.ClusterHealth;
+import io.kagami.broker.metrics.ClusterMeters;
 import io.kagami.broker.metrics.Meters;
 import io.kagami.broker.metrics.ScrapeServer;
 import io.kagami.broker.mirror.BrokerMirrors;
@@ -184,6 +186,7 @@ private boolean stoppedCleanly = true;
                         failure -> fatal.accept("the metadata log failed", failure),
                         new ControllerLink(config.cluster(), network, id -> clusterId = id, missing::set)));
         live.adopt(cluster.image());
+        new ClusterMeters(cluster).bindTo(registry);
         Clocks clocks = clocks();
         missing.set("registering with the cluster");
         member = begun("replication", new ClusterMember(config, live, endpoints(), cluster, network, clocks::awakeMs, fatal));
@@ -216,10 +219,13 @@ begun("partitions", partitions::close);
             live.follow(now -> cleaner.change(cleanerSettings(now.cleaning())));
         }
         missing.set("starting the request handlers");
-        Handler audited = new MirrorAudit(Apis.of(families(logs, moves, clocks))::apply, security.audit());
+        Listener controller = config.cluster().controllerListener();
+        QuorumHandler quorum = new QuorumHandler(
+                cluster, network.peers(), controller == null ? "" : controller.name(), this::advertised, clock);
+        Handler audited = new MirrorAudit(Apis.of(families(logs, moves, clocks, quorum))::apply, security.audit());
         Handler authorized = security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image) : audited;
         apis.set(new ClientQuotas(authorized, () -> cluster.image().security(), registry));
-        network.serve(authorized::handle);
+        network.serve(quorum.onControllerListener(authorized)::handle);
         writePorts();
         missing.set("waiting to be unfenced by the controller quorum");
         member.serve(partitions);
@@ -340,7 +346,7 @@ begun("partitions", partitions::close);
         return new Clocks(clock, new SettledClock(clock, System::nanoTime), time);
     }
 
-    private List<Map<Short, Handler>> families(LogDirectories logs, MoveLoops moves, Clocks clocks) {
+    private List<Map<Short, Handler>> families(LogDirectories logs, MoveLoops moves, Clocks clocks, QuorumHandler quorum) {
         HashedWheelTimer timer = new HashedWheelTimer(
                 new DefaultThreadFactory("fetch-timer", true), TIMER_TICK_MS, TimeUnit.MILLISECONDS);
         begun("timer", timer::stop);
@@ -379,9 +385,8 @@ begun("partitions", partitions::close);
                 ApiKeys.DESCRIBE_LOG_DIRS.id,
                 directories,
                 ApiKeys.ALTER_REPLICA_LOG_DIRS.id,
-                (Handler) directories::alter,
-                ApiKeys.DESCRIBE_QUORUM.id,
-                new QuorumHandler(cluster, this::advertised, clock)));
+                (Handler) directories::alter));
+        families.add(quorum.handlers());
         families.add(Map.of(PrivateApi.NODE_MESSAGES.key(), ClusterNetwork::refuseNodeMessages));
         families.add(groups.handlers());
         SecurityWriter securityWriter = new SecurityWriter(cluster, security.audit());
@@ -561,6 +566,7 @@ begun("partitions", partitions::close);
     /** What an operator should know of the data, though clients are served. */
     private List<String> troubles() {
         List<String> troubles = new ArrayList<>(coordinators.troubles());
+        troubles.addAll(ClusterHealth.troubles(cluster.image(), cluster.quorum().problem()));
         for (LogDirectory.State each : dataDirectories.states()) {
             List<String> found = new ArrayList<>(each.trouble().stream().toList());
             if (each.offline() > 0) {
