@@ -55,7 +55,8 @@ class ClusterGrowthIT {
 
                 raiseReplicationFactor(cluster, load);
                 Eventually.succeeds(
-                        SOON, () -> assertThat(first.http("/health/ready").body()).isEqualTo("ready\n"));
+                        SOON,
+                        () -> assertThat(first.http("/health/ready").body()).isEqualTo("ready\n"));
                 cluster.awaitInSync();
 
                 first.kill9();
@@ -112,9 +113,9 @@ class ClusterGrowthIT {
         assertThat(cluster.metric(2, "kagami_log_size_bytes")).isLessThan(BACKLOG_BYTES / 2.0);
 
         throttle(cluster, AlterConfigOp.OpType.DELETE);
-        Eventually.succeeds(
-                SOON, () -> assertThat(Fill.get(admin.listPartitionReassignments().reassignments()))
-                        .isEmpty());
+        Eventually.succeeds(SOON, () -> assertThat(
+                        Fill.get(admin.listPartitionReassignments().reassignments()))
+                .isEmpty());
     }
 
     private static void throttle(KagamiCluster cluster, AlterConfigOp.OpType operation) {
@@ -171,8 +172,12 @@ class ClusterGrowthIT {
                     .extracting(partition -> partition.leader().id())
                     .containsExactlyInAnyOrderElementsOf(cluster.ids());
             QuorumInfo quorum = cluster.quorum();
-            assertThat(quorum.voters()).extracting(QuorumInfo.ReplicaState::replicaId).containsExactlyInAnyOrder(1, 2, 3);
-            assertThat(quorum.observers()).extracting(QuorumInfo.ReplicaState::replicaId).containsExactlyInAnyOrder(4, 5, 6);
+            assertThat(quorum.voters())
+                    .extracting(QuorumInfo.ReplicaState::replicaId)
+                    .containsExactlyInAnyOrder(1, 2, 3);
+            assertThat(quorum.observers())
+                    .extracting(QuorumInfo.ReplicaState::replicaId)
+                    .containsExactlyInAnyOrder(4, 5, 6);
 
             try (SteadyLoad load = new SteadyLoad(cluster.client(), "orders", 6)) {
                 // The quorum's leader and a broker share a rack, so every partition keeps two replicas.

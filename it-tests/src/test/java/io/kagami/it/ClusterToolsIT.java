@@ -98,8 +98,8 @@ class ClusterToolsIT {
         ok(2, TOPICS, "--delete --topic spread,pinned");
         cluster.node(3).start();
         assertThat(ok(3, TOPICS, "--list")).doesNotContain("spread", "pinned");
-        Eventually.succeeds(
-                SOON, () -> assertThat(cluster.node(3).data().resolve("pinned-0")).doesNotExist());
+        Eventually.succeeds(SOON, () -> assertThat(cluster.node(3).data().resolve("pinned-0"))
+                .doesNotExist());
     }
 
     @Test
@@ -109,26 +109,29 @@ class ClusterToolsIT {
         assertThat(ok(2, REASSIGN, "--generate --broker-list 2,3 --topics-to-move-json-file " + topics))
                 .contains("Proposed partition reassignment");
         String plan = " --reassignment-json-file "
-                + write("plan.json", "{\"version\":1,\"partitions\":[{\"topic\":\"moved\",\"partition\":0,\"replicas\":[2,3]}]}");
+                + write(
+                        "plan.json",
+                        "{\"version\":1,\"partitions\":[{\"topic\":\"moved\",\"partition\":0,\"replicas\":[2,3]}]}");
 
         cluster.node(3).sigterm();
         ok(2, REASSIGN, "--execute" + plan);
         assertThat(ok(1, REASSIGN, "--list")).contains("moved-0: replicas: 2,3,1. adding: 2,3. removing: 1.");
         assertThat(ok(1, REASSIGN, "--cancel --preserve-throttles" + plan)).contains("Successfully cancelled");
-        Eventually.succeeds(
-                SOON, () -> assertThat(KagamiCluster.ids(cluster.partitions("moved").get(0).replicas()))
-                        .containsExactly(1));
+        Eventually.succeeds(SOON, () -> assertThat(
+                        KagamiCluster.ids(cluster.partitions("moved").get(0).replicas()))
+                .containsExactly(1));
         cluster.node(3).start();
         cluster.awaitBrokers();
 
-        assertThat(ok(3, REASSIGN, "--execute --throttle 5000000" + plan)).contains("throttle limit was set to 5000000");
+        assertThat(ok(3, REASSIGN, "--execute --throttle 5000000" + plan))
+                .contains("throttle limit was set to 5000000");
         Eventually.succeeds(SOON, () -> assertThat(ok(2, REASSIGN, "--verify" + plan))
                 .contains("moved-0 is completed", "Clearing broker-level throttles on brokers 1,2,3"));
         assertThat(ok(2, "ConfigCommand", "--describe --entity-type brokers")).doesNotContain("throttled");
         assertThat(FormatVersionsIT.values(cluster.node(1), "moved", "read_committed"))
                 .containsExactly("served");
-        Eventually.succeeds(
-                SOON, () -> assertThat(cluster.node(1).data().resolve("moved-0")).doesNotExist());
+        Eventually.succeeds(SOON, () -> assertThat(cluster.node(1).data().resolve("moved-0"))
+                .doesNotExist());
         assertThat(ok(1, "LogDirsCommand", "--describe --broker-list 3")).contains("moved-0");
         cluster.assertReplicasIdentical();
     }
@@ -179,8 +182,10 @@ class ClusterToolsIT {
                     .contains(cluster.directoryId(id).toString(), "CONTROLLER://" + cluster.controllerAddress(id));
         }
         int follower = leader % 3 + 1;
-        List<String> direct = List.of("--bootstrap-controller", cluster.controllerAddress(follower), "describe", "--status");
-        assertThat(tools.run("org.apache.kafka.tools." + QUORUM, direct, "").out()).containsPattern("LeaderId: +" + leader);
+        List<String> direct =
+                List.of("--bootstrap-controller", cluster.controllerAddress(follower), "describe", "--status");
+        assertThat(tools.run("org.apache.kafka.tools." + QUORUM, direct, "").out())
+                .containsPattern("LeaderId: +" + leader);
         String voter = " --controller-id " + leader + " --controller-directory-id " + cluster.directoryId(leader);
         assertThat(ok(follower, QUORUM, "remove-controller" + voter)).contains("Removed KRaft controller " + leader);
         assertThat(refused(follower, QUORUM, "remove-controller" + voter)).contains("is not a voter");

@@ -214,7 +214,8 @@ final class KagamiCluster implements AutoCloseable {
     /** Makes a running observer a voter. */
     void addVoter(int id) {
         int port = RawKafka.address(controllerAddress(id)).getPort();
-        Fill.get(admin().addRaftVoter(id, directoryId(id), Set.of(new RaftVoterEndpoint("CONTROLLER", "127.0.0.1", port)))
+        Fill.get(admin().addRaftVoter(
+                        id, directoryId(id), Set.of(new RaftVoterEndpoint("CONTROLLER", "127.0.0.1", port)))
                 .all());
     }
 

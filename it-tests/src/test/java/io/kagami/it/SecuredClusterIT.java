@@ -41,8 +41,7 @@ class SecuredClusterIT {
             cluster.start();
             cluster.createTopic("orders", 3, 3);
             cluster.createTopic("payroll", 1, 3);
-            TestAcls.create(
-                    cluster.admin(), "ALLOW app ALL TOPIC orders", "ALLOW app ALL TRANSACTIONAL_ID app");
+            TestAcls.create(cluster.admin(), "ALLOW app ALL TOPIC orders", "ALLOW app ALL TRANSACTIONAL_ID app");
             ClientProperties app = login(tls, "app");
             Eventually.succeeds(SOON, () -> commitTransaction(app));
 
@@ -88,7 +87,8 @@ class SecuredClusterIT {
 
     /** The coordinator verifies partitions and writes markers on the other nodes with its own credentials. */
     private static void commitTransaction(ClientProperties app) {
-        try (var producer = Fill.producer(app.address(), app.with("transactional.id", "app").configs())) {
+        try (var producer =
+                Fill.producer(app.address(), app.with("transactional.id", "app").configs())) {
             producer.initTransactions();
             producer.beginTransaction();
             for (int partition = 0; partition < 3; partition++) {

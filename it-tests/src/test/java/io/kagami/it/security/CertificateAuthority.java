@@ -68,7 +68,8 @@ public final class CertificateAuthority {
         X509v3CertificateBuilder builder = builder(commonName, subject, remaining);
         if (hosts.length > 0) {
             GeneralName[] names = Stream.of(hosts)
-                    .map(host -> new GeneralName(IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName, host))
+                    .map(host -> new GeneralName(
+                            IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName, host))
                     .toArray(GeneralName[]::new);
             builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names));
         }

@@ -53,7 +53,8 @@ final class QuorumDescription {
     }
 
     /** The controller listeners of the voters. A single node that has none is described by the client's listener. */
-    static NodeCollection nodes(Quorum quorum, String controllerListener, String clientListener, Supplier<HostPort> own) {
+    static NodeCollection nodes(
+            Quorum quorum, String controllerListener, String clientListener, Supplier<HostPort> own) {
         NodeCollection nodes = new NodeCollection();
         for (Quorum.Peer voter : quorum.voters()) {
             String address = voter.node().address();
@@ -87,10 +88,7 @@ final class QuorumDescription {
     }
 
     private static HostPort parse(String address) {
-        int colon = address.lastIndexOf(':');
-        String host = address.substring(0, colon);
-        return new HostPort(
-                host.startsWith("[") ? host.substring(1, host.length() - 1) : host,
-                Integer.parseInt(address.substring(colon + 1)));
+        var parsed = io.kagami.protocol.client.HostPort.parse(address, -1);
+        return new HostPort(parsed.host(), parsed.port());
     }
 }

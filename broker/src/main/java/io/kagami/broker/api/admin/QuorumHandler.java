@@ -6,7 +6,6 @@ import io.kagami.broker.api.MetadataErrors;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.net.Session;
-import io.kagami.broker.peer.Peers;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Request;
 import io.kagami.raft.Quorum;
@@ -14,6 +13,7 @@ import java.time.InstantSource;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -34,8 +34,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * DescribeQuorum 0-2, AddRaftVoter 0-1 and RemoveRaftVoter 0. Only the quorum's leader can handle them, so any other broker forwards them to
- * it. Forwarding cannot loop: a former leader knows either no leader or the leader of a later term. The endpoints in AddRaftVoter are not
+ * DescribeQuorum 0-2, AddRaftVoter 0-1 and RemoveRaftVoter 0. Only the quorum's leader can handle them, so any other node forwards them to
+ * its controller listener. Forwarding cannot loop: a former leader knows either no leader or the leader of a later term. The endpoints in AddRaftVoter are not
  * used, because the leader knows the address of each observer.
  */
 public final class QuorumHandler {
@@ -43,23 +43,24 @@ public final class QuorumHandler {
     private static final Refusal SUCCESS = Refusal.of(Errors.NONE, null);
 
     private final Cluster cluster;
-    private final Peers peers;
+    private final BiFunction<String, ApiMessage, CompletionStage<ApiMessage>> controllers;
     private final String controllerListener;
     private final Function<String, HostPort> advertised;
     private final InstantSource clock;
 
     /**
+     * @param controllers sends a request to the controller listener at an address
      * @param controllerListener its name; unused if this node has none
      * @param advertised this broker's addresses by listener name
      */
     public QuorumHandler(
             Cluster cluster,
-            Peers peers,
+            BiFunction<String, ApiMessage, CompletionStage<ApiMessage>> controllers,
             String controllerListener,
             Function<String, HostPort> advertised,
             InstantSource clock) {
         this.cluster = cluster;
-        this.peers = peers;
+        this.controllers = controllers;
         this.controllerListener = controllerListener;
         this.advertised = advertised;
         this.clock = clock;
@@ -83,7 +84,8 @@ public final class QuorumHandler {
         if (body.endpointType() != QuorumDescription.CONTROLLER_ENDPOINTS) {
             return new DescribeClusterResponseData()
                     .setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
-                    .setErrorMessage("This is a controller listener. Use bootstrap.controllers, or a broker's listener.");
+                    .setErrorMessage(
+                            "This is a controller listener. Use bootstrap.controllers, or a broker's listener.");
         }
         return QuorumDescription.controllers(cluster.quorum())
                 .setClusterId(cluster.image().clusterId());
@@ -111,7 +113,10 @@ public final class QuorumHandler {
                 if (topic.topicName().equals(Topic.CLUSTER_METADATA_TOPIC_NAME) && partition.partitionIndex() == 0) {
                     row.partitions().add(QuorumDescription.partition(quorum, clock.millis()));
                     response.setNodes(QuorumDescription.nodes(
-                            quorum, controllerListener, session.listener(), () -> advertised.apply(session.listener())));
+                            quorum,
+                            controllerListener,
+                            session.listener(),
+                            () -> advertised.apply(session.listener())));
                 } else {
                     row.partitions()
                             .add(new PartitionData()
@@ -194,7 +199,9 @@ public final class QuorumHandler {
 
     /** During an election, a barrier waits for the new leader; whether it succeeded shows in the quorum afterwards. */
     private CompletionStage<ApiMessage> onLeader(
-            ApiMessage body, Function<Quorum, CompletionStage<ApiMessage>> local, Function<Refusal, ApiMessage> refused) {
+            ApiMessage body,
+            Function<Quorum, CompletionStage<ApiMessage>> local,
+            Function<Refusal, ApiMessage> refused) {
         Quorum quorum = cluster.quorum();
         return hasLeader(quorum)
                 ? route(quorum, body, local, refused)
@@ -207,7 +214,7 @@ public final class QuorumHandler {
         return quorum.leading() || (quorum.leaderId() >= 0 && quorum.leaderId() != cluster.nodeId());
     }
 
-    /** Clients retry a retriable error until they time out and then hide its message, so the lasting conditions get one that is not. */
+    /** Clients retry a retriable error until they time out and then hide its message, so a lost quorum gets one that is not. */
     private CompletionStage<ApiMessage> route(
             Quorum quorum,
             ApiMessage body,
@@ -218,21 +225,14 @@ public final class QuorumHandler {
             return local.apply(quorum);
         }
         if (!quorum.problem().isEmpty()) {
-            return refuse(Errors.BROKER_NOT_AVAILABLE, quorum.problem())
-                    .thenApply(refused);
+            return refuse(Errors.BROKER_NOT_AVAILABLE, quorum.problem()).thenApply(refused);
         }
         if (!hasLeader(quorum)) {
             return refuse(Errors.NOT_CONTROLLER, "The metadata quorum is electing a leader. Retry the request.")
                     .thenApply(refused);
         }
-        if (cluster.image().brokers().node(leader).isPresent() && !cluster.image().brokers().isBroker(leader)) {
-            return refuse(
-                            Errors.BROKER_NOT_AVAILABLE,
-                            "Node " + leader + " leads the metadata quorum and has no broker role. Send this request to its"
-                                    + " controller listener, with --bootstrap-controller " + quorum.leaderAddress() + ".")
-                    .thenApply(refused);
-        }
-        return peers.request(leader, body)
+        return controllers
+                .apply(quorum.leaderAddress(), body)
                 .exceptionally(failure -> refused.apply(Refusal.of(
                         Errors.REQUEST_TIMED_OUT,
                         "Node " + leader + ", the leader of the metadata quorum, did not respond to node "
