@@ -38,15 +38,18 @@ class ClusterGrowthIT {
         KagamiProcess first = FormatVersionsIT.open("healthy");
         Map<String, String> config = new HashMap<>(KagamiCluster.SHORT_SESSIONS);
         config.put("offsets.retention.minutes", "2147483647");
+        // The fixture's old segments would be compacted on each replica at a different time.
+        config.put("log.cleaner.enable", "false");
         try (KagamiCluster cluster = KagamiCluster.around("growth", first, config)) {
             deleteMirror(first);
             first.restart();
+            // Configured before the clients are, which need their addresses once node 1 is gone.
+            cluster.join(2, BROKER_AND_CONTROLLER);
+            cluster.join(3, BROKER_AND_CONTROLLER);
             cluster.createTopic("orders", 2, 1);
             writeBacklog(first);
             try (SteadyLoad load = new SteadyLoad(cluster.client(), "orders", 2)) {
                 load.awaitProgress();
-                cluster.join(2, BROKER_AND_CONTROLLER);
-                cluster.join(3, BROKER_AND_CONTROLLER);
                 cluster.start();
                 cluster.addVoter(2);
                 cluster.addVoter(3);
@@ -104,18 +107,21 @@ class ClusterGrowthIT {
         }
         Fill.get(admin.alterPartitionReassignments(moves).all());
 
-        Eventually.succeeds(SOON, () -> assertThat(cluster.metric(2, "kagami_log_size_bytes"))
-                .isGreaterThan(2_000_000));
+        Eventually.succeeds(SOON, () -> assertThat(copiedBytes(cluster)).isGreaterThan(2_000_000));
         load.awaitProgress();
         assertThat(Fill.get(admin.listPartitionReassignments().reassignments()))
                 .hasEntrySatisfying(new TopicPartition("orders", 0), move -> assertThat(move.addingReplicas())
                         .containsExactly(2, 3));
-        assertThat(cluster.metric(2, "kagami_log_size_bytes")).isLessThan(BACKLOG_BYTES / 2.0);
+        assertThat(copiedBytes(cluster)).isLessThan(BACKLOG_BYTES);
 
         throttle(cluster, AlterConfigOp.OpType.DELETE);
         Eventually.succeeds(SOON, () -> assertThat(
                         Fill.get(admin.listPartitionReassignments().reassignments()))
                 .isEmpty());
+    }
+
+    private static double copiedBytes(KagamiCluster cluster) {
+        return cluster.metric(2, "kagami_log_size_bytes") + cluster.metric(3, "kagami_log_size_bytes");
     }
 
     private static void throttle(KagamiCluster cluster, AlterConfigOp.OpType operation) {

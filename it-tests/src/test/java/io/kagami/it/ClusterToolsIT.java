@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -114,7 +117,11 @@ class ClusterToolsIT {
                         "{\"version\":1,\"partitions\":[{\"topic\":\"moved\",\"partition\":0,\"replicas\":[2,3]}]}");
 
         cluster.node(3).sigterm();
-        ok(2, REASSIGN, "--execute" + plan);
+        // The tool refuses a stopped broker as a target, and only such a reassignment stays in progress.
+        Fill.get(cluster.admin()
+                .alterPartitionReassignments(Map.of(
+                        new TopicPartition("moved", 0), Optional.of(new NewPartitionReassignment(List.of(2, 3)))))
+                .all());
         assertThat(ok(1, REASSIGN, "--list")).contains("moved-0: replicas: 2,3,1. adding: 2,3. removing: 1.");
         assertThat(ok(1, REASSIGN, "--cancel --preserve-throttles" + plan)).contains("Successfully cancelled");
         Eventually.succeeds(SOON, () -> assertThat(
