@@ -1,6 +1,5 @@
 package io.kagami.broker;
 
-import io.kagami.broker.cluster.ClusterReader;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kagami.broker.adopt.AdoptionFailed;
@@ -8,6 +7,7 @@ import io.kagami.broker.audit.AuditLog;
 import io.kagami.broker.audit.AuditLoop;
 import io.kagami.broker.audit.SecurityWriter;
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.cluster.ClusterReader;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.command.CommandSyntax;
 import io.kagami.protocol.Causes;
@@ -104,8 +104,9 @@ public final class AddScramCommand {
     private static void store(BrokerConfig config, String user, String mechanism, String credential)
             throws IOException {
         InstantSource clock = InstantSource.system();
-        ClusterReader.requireUsableOffline(config.metadataDir(), config.cluster().standalone());
-MetadataDirectory.prepare(config);
+        ClusterReader.requireUsableOffline(
+                config.metadataDir(), config.cluster().standalone());
+        MetadataDirectory.prepare(config);
         try (Cluster cluster = RaftCluster.start(config.metadataDir(), config.nodeId(), config.clusterId(), clock);
                 AuditLoop audit = new AuditLoop(config.security().auditLog())) {
             new SecurityWriter(cluster, new AuditLog(audit, clock))

@@ -1,11 +1,5 @@
 package io.kagami.broker;
 
-import io.kagami.broker.core.cluster.Registration;
-import io.kagami.protocol.PrivateApi;
-import io.kagami.broker.core.cluster.SecurityState;
-import io.kagami.broker.core.cluster.Brokers;
-import io.kagami.broker.config.PeerConfig;
-import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.BrokerConfig.Listener;
 import io.kagami.broker.api.ApiVersionsHandler;
 import io.kagami.broker.api.Apis;
@@ -31,15 +25,18 @@ import io.kagami.broker.auth.BrokerSecurity;
 import io.kagami.broker.clean.CleanerLoop;
 import io.kagami.broker.clean.CleanerMeters;
 import io.kagami.broker.clean.RecordRewriter;
-import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.config.DynamicBrokerConfig;
+import io.kagami.broker.config.PeerConfig;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.coordinator.TxnTopic;
+import io.kagami.broker.core.cluster.Brokers;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.ClusterRules;
 import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.Registration;
+import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.core.txn.TxnLimits;
@@ -57,7 +54,7 @@ import io.kagami.broker.net.SocketServer;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
-import io.kagami.broker.peer.Peers;
+import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.quota.ClientQuotas;
 import io.kagami.broker.time.AwakeTime;
 import io.kagami.broker.time.Clocks;
@@ -71,6 +68,7 @@ import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.AdvertisedHosts;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -133,10 +131,10 @@ public final class Broker implements AutoCloseable {
     private SocketServer server;
     private InetSocketAddress metricsAddress;
     private volatile RaftCluster cluster;
-private ClusterMember member;
-private volatile String clusterId;
-private boolean served;
-private boolean stoppedCleanly = true;
+    private ClusterMember member;
+    private volatile String clusterId;
+    private boolean served;
+    private boolean stoppedCleanly = true;
     private ClusterNetwork network;
     private BrokerSecurity security;
     private PartitionTable partitions;
@@ -170,8 +168,7 @@ private boolean stoppedCleanly = true;
 
     private void start() throws IOException {
         config.warnings().forEach(LOG::warn);
-        security = begun(
-                "security", new BrokerSecurity(config, this::securityState, clock, registry));
+        security = begun("security", new BrokerSecurity(config, this::securityState, clock, registry));
         listen();
         missing.set("opening the metadata in " + config.metadataDir());
         MetadataDirectory.prepare(config);
@@ -189,7 +186,8 @@ private boolean stoppedCleanly = true;
         new ClusterMeters(cluster).bindTo(registry);
         Clocks clocks = clocks();
         missing.set("registering with the cluster");
-        member = begun("replication", new ClusterMember(config, live, endpoints(), cluster, network, clocks::awakeMs, fatal));
+        member = begun(
+                "replication", new ClusterMember(config, live, endpoints(), cluster, network, clocks::awakeMs, fatal));
         begun("clean shutdown mark", this::markCleanShutdown);
         missing.set("recovering the logs in " + config.logDirs());
         LogDirectories logs = begun(
@@ -201,7 +199,7 @@ private boolean stoppedCleanly = true;
         PartitionLoops loops = begun("partition loops", new PartitionLoops(config.partitionLoops(), fatal));
         partitions = new PartitionTable(
                 logs, loops, this::logOptions, () -> live.now().topicDefaults(), member.localNode());
-begun("partitions", partitions::close);
+        begun("partitions", partitions::close);
         cluster.prepare((before, after) -> {
             live.adopt(after);
             partitions.follow(before, after);
@@ -212,7 +210,8 @@ begun("partitions", partitions::close);
         BrokerConfig.Cleaning cleaning = config.cleaning();
         MoveLoops moves = begun("moves", new MoveLoops(logs.moves(), partitions::movable));
         live.follow(now -> moves.bytesPerSecond(live.moveBytesPerSecond()));
-        begun("housekeeping", new HousekeepingLoop(partitions, logs, moves, clocks, cleaning.retentionEveryMs())).start(() -> member.checkpoint(partitions));
+        begun("housekeeping", new HousekeepingLoop(partitions, logs, moves, clocks, cleaning.retentionEveryMs()))
+                .start(() -> member.checkpoint(partitions));
         if (cleaning.enabled()) {
             CleanerLoop cleaner =
                     begun("cleaner", cleaner(cleanerSettings(live.now().cleaning()), clocks.settled()));
@@ -331,8 +330,8 @@ begun("partitions", partitions::close);
 
     private Handler apiVersions() {
         Handler versions = new ApiVersionsHandler(() -> cluster.image().clusterId(), config.nodeId());
-        return (request, session) ->
-                versions.handle(request, session).thenApply(response -> network.recognizePeer(request, session, response));
+        return (request, session) -> versions.handle(request, session)
+                .thenApply(response -> network.recognizePeer(request, session, response));
     }
 
     private SecurityState securityState() {
@@ -346,7 +345,8 @@ begun("partitions", partitions::close);
         return new Clocks(clock, new SettledClock(clock, System::nanoTime), time);
     }
 
-    private List<Map<Short, Handler>> families(LogDirectories logs, MoveLoops moves, Clocks clocks, QuorumHandler quorum) {
+    private List<Map<Short, Handler>> families(
+            LogDirectories logs, MoveLoops moves, Clocks clocks, QuorumHandler quorum) {
         HashedWheelTimer timer = new HashedWheelTimer(
                 new DefaultThreadFactory("fetch-timer", true), TIMER_TICK_MS, TimeUnit.MILLISECONDS);
         begun("timer", timer::stop);
@@ -360,12 +360,14 @@ begun("partitions", partitions::close);
                         config.nodeId(),
                         advertised(listener).host(),
                         advertised(listener).port()),
-                () -> Instant.ofEpochMilli(clocks.awakeMs()), member.leaderThrottle());
+                () -> Instant.ofEpochMilli(clocks.awakeMs()),
+                member.leaderThrottle());
         cluster.listen(fetch::follow);
         OffsetsHandler offsets = new OffsetsHandler(partitions, inflatedBytesMax);
-        
+
         GroupApis groups = begun(
-                "coordinators", GroupApis.start(cluster, partitions, network.peers(), groupOptions(), txnOptions(), clocks));
+                "coordinators",
+                GroupApis.start(cluster, partitions, network.peers(), groupOptions(), txnOptions(), clocks));
         coordinators = groups;
         LogDirsHandler directories = new LogDirsHandler(logs, partitions, moves::look);
         List<Map<Short, Handler>> families = new ArrayList<>();
@@ -634,7 +636,7 @@ begun("partitions", partitions::close);
     /** As {@link #close}; false when a part failed to stop, which is in the log. */
     boolean stop() {
         missing.set("stopping");
-        
+
         while (!started.isEmpty()) {
             Part part = started.pop();
             try {

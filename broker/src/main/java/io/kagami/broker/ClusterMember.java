@@ -31,17 +31,36 @@ final class ClusterMember implements AutoCloseable {
     private final ReplicationThrottle followerThrottle;
 
     /** Registers the node; blocks until it is registered. */
-    ClusterMember(BrokerConfig config, DynamicBrokerConfig live, Map<String, Endpoint> endpoints, RaftCluster cluster, ClusterNetwork network,
-            LongSupplier nowMs, BiConsumer<String, Throwable> fatal) {
-        this.cluster = cluster;
+    ClusterMember(
+            BrokerConfig config,
+            DynamicBrokerConfig live,
+            Map<String, Endpoint> endpoints,
+            RaftCluster cluster,
+            ClusterNetwork network,
+            LongSupplier nowMs,
+            BiConsumer<String, Throwable> fatal) {
+        if (!cluster.image().brokers().singleNode()) {
+ControllerLink.requireListener(network);
+}
+this.cluster = cluster;
         this.nowMs = nowMs;
         this.files = new ReplicationFiles(config.metadataDir());
         ClusterConfig settings = config.cluster();
-        Registration node = new Registration(config.nodeId(), cluster.directoryId(), settings.broker(), endpoints, settings.rack(), settings.minIsr(),
-                settings.uncleanElection(), Registration.VERSION);
-        this.brokerEpoch = cluster.register(node, files.cleanEpoch(), (long) SESSIONS_TO_WAIT * settings.sessionTimeoutMs());
-        this.leaderThrottle = new ReplicationThrottle("leader.replication.throttled.replicas", config.nodeId(), cluster::image, nowMs);
-        this.followerThrottle = new ReplicationThrottle("follower.replication.throttled.replicas", config.nodeId(), cluster::image, nowMs);
+        Registration node = new Registration(
+                config.nodeId(),
+                cluster.directoryId(),
+                settings.broker(),
+                endpoints,
+                settings.rack(),
+                settings.minIsr(),
+                settings.uncleanElection(),
+                Registration.VERSION);
+        this.brokerEpoch =
+                cluster.register(node, files.cleanEpoch(), (long) SESSIONS_TO_WAIT * settings.sessionTimeoutMs());
+        this.leaderThrottle = new ReplicationThrottle(
+                "leader.replication.throttled.replicas", config.nodeId(), cluster::image, nowMs);
+        this.followerThrottle = new ReplicationThrottle(
+                "follower.replication.throttled.replicas", config.nodeId(), cluster::image, nowMs);
         live.follow(now -> {
             leaderThrottle.bytesPerSecond(live.leaderBytesPerSecond());
             followerThrottle.bytesPerSecond(live.followerBytesPerSecond());

@@ -30,7 +30,8 @@ final class ControllerLink implements QuorumLink {
     private String clusterId;
     private long warningDueNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(FIRST_WARNING_SECONDS);
 
-    ControllerLink(ClusterConfig config, ClusterNetwork network, Consumer<String> onClusterId, Consumer<String> onStatus) {
+    ControllerLink(
+            ClusterConfig config, ClusterNetwork network, Consumer<String> onClusterId, Consumer<String> onStatus) {
         this.config = config;
         this.network = network;
         this.onClusterId = onClusterId;
@@ -43,7 +44,9 @@ final class ControllerLink implements QuorumLink {
         if (!config.voters().isEmpty()) {
             return RaftConfig.founding(self, config.voters());
         }
-        return config.standalone() ? RaftConfig.single(self) : RaftConfig.joining(self, config.bootstrapServers()).withVoterRole(config.controller());
+        return config.standalone()
+                ? RaftConfig.single(self)
+                : RaftConfig.joining(self, config.bootstrapServers()).withVoterRole(config.controller());
     }
 
     @Override
@@ -60,6 +63,9 @@ final class ControllerLink implements QuorumLink {
 
     @Override
     public void onWaiting(Quorum quorum) {
+        if (quorum.voters().size() > 1) {
+            requireListener(network);
+        }
         requireOwnCluster();
         List<String> reasons = new ArrayList<>(network.channel().problems());
         if (!quorum.problem().isEmpty()) {
@@ -73,13 +79,26 @@ final class ControllerLink implements QuorumLink {
         }
     }
 
+    static void requireListener(ClusterNetwork network) {
+        if (network.controllerAddress().isEmpty()) {
+            throw new ConfigFault("This node belongs to a cluster of several nodes, but has no open controller listener."
+                    + " Set controller.listener.names and listeners, and see the warnings above.");
+        }
+    }
+
     /** One misconfigured peer must not stop a node, so a founder gives up only when a majority of the voters is of another cluster. */
     private void requireOwnCluster() {
-        List<String> contacts = config.voters().isEmpty() ? config.bootstrapServers() : List.copyOf(config.voters().values());
-        List<String> foreign = contacts.stream().map(network.channel()::foreignCluster).flatMap(Optional::stream).toList();
+        List<String> contacts = config.voters().isEmpty()
+                ? config.bootstrapServers()
+                : List.copyOf(config.voters().values());
+        List<String> foreign = contacts.stream()
+                .map(network.channel()::foreignCluster)
+                .flatMap(Optional::stream)
+                .toList();
         if (foreign.size() > contacts.size() / 2) {
-            throw new StoreFault("This node has the cluster id " + clusterId + ", but the controllers at " + String.join(",", contacts)
-                    + " belong to the cluster " + foreign.get(0) + ". Correct cluster.id, the quorum's addresses or the data directories.");
+            throw new StoreFault("This node has the cluster id " + clusterId + ", but the controllers at "
+                    + String.join(",", contacts) + " belong to the cluster " + foreign.get(0)
+                    + ". Correct cluster.id, the quorum's addresses or the data directories.");
         }
     }
 }

@@ -17,7 +17,7 @@ final class HousekeepingLoop implements AutoCloseable {
     private static final long ROLL_EVERY_MS = 10_000;
     private static final long CHECKPOINT_EVERY_MS = 60_000;
     private static final long WATERMARKS_EVERY_MS = 5_000;
-private static final long REMOVE_EVERY_MS = 1_000;
+    private static final long REMOVE_EVERY_MS = 1_000;
     private static final long EXPIRE_EVERY_MS = 600_000;
     private static final long FLUSH_EVERY_MS = 500;
     private static final long HEAL_EVERY_MS = 3_000;
@@ -48,7 +48,7 @@ private static final long REMOVE_EVERY_MS = 1_000;
     }
 
     void start(Runnable checkpointWatermarks) {
-every(WATERMARKS_EVERY_MS, "Checkpointing the high watermarks", checkpointWatermarks);
+        every(WATERMARKS_EVERY_MS, "Checkpointing the high watermarks", checkpointWatermarks);
         every(ROLL_EVERY_MS, "rolling segments", () -> partitions.rollDue(clock.millis()));
         every(EXPIRE_EVERY_MS, "forgetting idle producers", () -> partitions.expireProducers(settled.millis()));
         every(retentionEveryMs, "deleting old segments", () -> partitions.retain(settled.millis()));

@@ -40,7 +40,8 @@ public final class MirrorMessages {
     public record NodeMessagesRequest(String clusterId, short kind, List<ByteBuffer> messages) implements Body {
         @Override
         public String toString() {
-            return "NodeMessagesRequest[clusterId=" + clusterId + ", kind=" + kind + ", messages=" + messages.size() + "]";
+            return "NodeMessagesRequest[clusterId=" + clusterId + ", kind=" + kind + ", messages=" + messages.size()
+                    + "]";
         }
     }
 

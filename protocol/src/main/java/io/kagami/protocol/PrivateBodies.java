@@ -1,7 +1,5 @@
 package io.kagami.protocol;
 
-import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
-import io.kagami.protocol.MirrorMessages.NodeMessagesRequest;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
@@ -21,6 +19,8 @@ import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.MirroredCut;
 import io.kagami.protocol.MirrorMessages.MirroredPosition;
+import io.kagami.protocol.MirrorMessages.NodeMessagesRequest;
+import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
 import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
 import io.kagami.protocol.MirrorMessages.PatternMatch;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;

@@ -3,7 +3,6 @@ package io.kagami.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.nio.ByteBuffer;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.codec.FrameDecoder;
 import io.kagami.protocol.codec.MalformedFrame;
@@ -16,6 +15,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -68,7 +68,8 @@ public final class StorageCommand {
         }
         try (DirectoryLocks locks = new DirectoryLocks()) {
             BrokerConfig config = BrokerConfig.load(options.config(), List.of());
-ClusterReader.requireUsableOffline(config.metadataDir(), config.cluster().standalone());
+            ClusterReader.requireUsableOffline(
+                    config.metadataDir(), config.cluster().standalone());
             config.warnings().forEach(warning -> err.println("Warning: " + warning));
             return new StorageCommand(out, options, config).run(locks);
         } catch (AdoptionFailed | ConfigFault | StorageFault | StoreFault e) {

@@ -1,6 +1,5 @@
 package io.kagami.broker.cluster;
 
-import io.kagami.raft.Quorum;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
@@ -9,6 +8,7 @@ import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
+import io.kagami.raft.Quorum;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -123,5 +123,6 @@ public interface Cluster extends AutoCloseable {
 
     CompletionStage<Void> removeVoter(int id, Uuid directoryId);
 
-    @Override void close();
+    @Override
+    void close();
 }

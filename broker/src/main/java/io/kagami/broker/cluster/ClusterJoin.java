@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
 final class ClusterJoin {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterJoin.class);
     private static final long POLL_MS = 200;
-    private static final Set<Errors> RETRIED = Set.of(Errors.NOT_CONTROLLER, Errors.REQUEST_TIMED_OUT, Errors.THROTTLING_QUOTA_EXCEEDED);
+    private static final Set<Errors> RETRIED =
+            Set.of(Errors.NOT_CONTROLLER, Errors.REQUEST_TIMED_OUT, Errors.THROTTLING_QUOTA_EXCEEDED);
 
     private final RaftCluster cluster;
     private final QuorumLink link;
@@ -42,8 +43,9 @@ final class ClusterJoin {
         }
         if (cluster.image().clusterId() == null) {
             if (inFile != null) {
-                throw new StoreFault(directory + " has a meta.properties of cluster " + inFile
-                        + " but its metadata log is empty. Restore the log from a backup, or empty the directory to create a new cluster.");
+                throw new StoreFault(
+                        directory + " has a meta.properties of cluster " + inFile
+                                + " but its metadata log is empty. Restore the log from a backup, or empty the directory to create a new cluster.");
             }
             name(configured != null ? configured : Uuid.randomUuid().toString());
         }
@@ -79,12 +81,18 @@ final class ClusterJoin {
      */
     long register(Registration node, long cleanEpoch, long patienceMs) {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
-        while (cluster.image().brokers().node(node.id()).filter(other -> isRunningRival(other, node)).isPresent()
+        while (cluster.image()
+                        .brokers()
+                        .node(node.id())
+                        .filter(other -> isRunningRival(other, node))
+                        .isPresent()
                 && System.nanoTime() - deadline < 0) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
         }
         try {
-            return await(() -> cluster.changeReplication(new BrokerRegistered(node, cleanEpoch))).brokers().epoch(node.id());
+            return await(() -> cluster.changeReplication(new BrokerRegistered(node, cleanEpoch)))
+                    .brokers()
+                    .epoch(node.id());
         } catch (Refused e) {
             throw new StoreFault(e.getMessage(), e);
         }

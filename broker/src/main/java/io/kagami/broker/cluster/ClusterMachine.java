@@ -1,7 +1,5 @@
 package io.kagami.broker.cluster;
 
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executor;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
@@ -16,6 +14,8 @@ import io.kagami.raft.ReplicatedMachine;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 
 /**
@@ -36,7 +36,7 @@ final class ClusterMachine implements ReplicatedMachine {
     private record Untold(long session, long number, ClusterState before, ClusterState.Applied applied) {}
 
     private final Outcomes outcomes;
-private final Executor publisher;
+    private final Executor publisher;
     private final List<BiConsumer<ClusterImage, ClusterImage>> listeners = new CopyOnWriteArrayList<>();
     /** Applied, and neither the listeners nor those who wait know. */
     private final List<Untold> untold = new ArrayList<>();
@@ -46,12 +46,12 @@ private final Executor publisher;
 
     private BiConsumer<ClusterImage, ClusterImage> preparation = (before, after) -> {};
     /** What is applied. Written on the Raft loop. */
-private volatile ClusterState latest = ClusterState.EMPTY;
+    private volatile ClusterState latest = ClusterState.EMPTY;
     /** What everybody sees: applied, and prepared for. */
     private volatile ClusterState state = ClusterState.EMPTY;
 
     ClusterMachine(Outcomes outcomes, Executor publisher) {
-this.publisher = publisher;
+        this.publisher = publisher;
         this.outcomes = outcomes;
     }
 
@@ -60,10 +60,10 @@ this.publisher = publisher;
     }
 
     ClusterState latest() {
-return latest;
-}
+        return latest;
+    }
 
-/** On the publisher. The state is seen by others when this has returned; only the last one that is given counts. */
+    /** On the publisher. The state is seen by others when this has returned; only the last one that is given counts. */
     void prepare(BiConsumer<ClusterImage, ClusterImage> first) {
         first.accept(ClusterState.EMPTY, state);
         preparation = first;
@@ -148,8 +148,8 @@ return latest;
 
     @Override
     public void restore(long index, byte[] snapshot) {
-applied();
-ClusterState before = latest;
+        applied();
+        ClusterState before = latest;
         ClusterState restored = ClusterSnapshot.decode(snapshot);
         if (restored.index() > index) {
             throw new IllegalStateException(

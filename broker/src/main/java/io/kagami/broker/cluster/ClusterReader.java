@@ -9,8 +9,9 @@ import java.nio.file.Path;
 /** Reads the metadata of a broker that does not run, without changing anything in its directory. */
 public final class ClusterReader {
     /** Why a tool that works on files refuses a node of a larger cluster. */
-    static final String NOT_OFFLINE = "This node belongs to a cluster of several nodes, whose metadata can only be used while it runs."
-            + " Start the cluster and use Kafka's tools, for SCRAM credentials kafka-configs.sh as a super user that has a certificate or a PLAIN password.";
+    static final String NOT_OFFLINE =
+            "This node belongs to a cluster of several nodes, whose metadata can only be used while it runs."
+                    + " Start the cluster and use Kafka's tools, for SCRAM credentials kafka-configs.sh as a super user that has a certificate or a PLAIN password.";
 
     private static final String STATE = "state.raft";
 

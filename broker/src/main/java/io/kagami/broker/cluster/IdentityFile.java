@@ -1,6 +1,5 @@
 package io.kagami.broker.cluster;
 
-import org.apache.kafka.common.Uuid;
 import io.kagami.log.disk.FileReason;
 import io.kagami.raft.StoreFault;
 import java.io.IOException;
@@ -12,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Properties;
+import org.apache.kafka.common.Uuid;
 
 /**
  * {@code meta.properties} of the metadata directory, with Kafka's keys: whose directory this is. A broker that is started with the
@@ -20,7 +20,7 @@ import java.util.Properties;
 final class IdentityFile {
     private static final String NAME = "meta.properties";
     private static final String VERSION = "1";
-private static final String DIRECTORY_ID = "directory.id";
+    private static final String DIRECTORY_ID = "directory.id";
 
     private IdentityFile() {}
 
@@ -30,7 +30,8 @@ private static final String DIRECTORY_ID = "directory.id";
     /** The node id in the file must be ours. */
     static Identity read(Path directory, int nodeId) {
         Path file = directory.resolve(NAME);
-        if (!Files.exists(file)) { return new Identity(null, null);
+        if (!Files.exists(file)) {
+            return new Identity(null, null);
         }
         Properties properties = new Properties();
         try (var in = Files.newBufferedReader(file)) {
@@ -51,10 +52,12 @@ private static final String DIRECTORY_ID = "directory.id";
             return new Identity(null, required(properties, "cluster.id", file));
         }
         try {
-            return new Identity(Uuid.fromString(required(properties, DIRECTORY_ID, file)),
+            return new Identity(
+                    Uuid.fromString(required(properties, DIRECTORY_ID, file)),
                     properties.containsKey("cluster.id") ? required(properties, "cluster.id", file) : null);
         } catch (IllegalArgumentException e) {
-            throw new StoreFault(file + " has an invalid directory.id. Restore the file, or delete it to have it written anew.", e);
+            throw new StoreFault(
+                    file + " has an invalid directory.id. Restore the file, or delete it to have it written anew.", e);
         }
     }
 
@@ -62,7 +65,8 @@ private static final String DIRECTORY_ID = "directory.id";
     static void write(Path directory, int nodeId, Identity identity) {
         Path file = directory.resolve(NAME);
         Path temporary = directory.resolve(NAME + ".tmp");
-        String text = "version=" + VERSION + "\nnode.id=" + nodeId + "\n" + DIRECTORY_ID + "=" + identity.directoryId() + "\n" + (identity.clusterId() == null ? "" : "cluster.id=" + identity.clusterId() + "\n");
+        String text = "version=" + VERSION + "\nnode.id=" + nodeId + "\n" + DIRECTORY_ID + "=" + identity.directoryId()
+                + "\n" + (identity.clusterId() == null ? "" : "cluster.id=" + identity.clusterId() + "\n");
         try {
             try (FileChannel out = FileChannel.open(
                     temporary,

@@ -1,6 +1,5 @@
 package io.kagami.broker.cluster;
 
-import java.util.function.Function;
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecordCodec;
 import io.kagami.broker.core.cluster.ClusterState;
@@ -8,7 +7,6 @@ import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.raft.ProposalFailed;
-import io.kagami.raft.Raft;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -16,6 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Matches this node's proposals with the outcomes that the rules give them when they are applied. Thread-safe. */
@@ -42,7 +41,10 @@ final class Proposals implements ClusterMachine.Outcomes {
         this.session = session;
     }
 
-    <T> CompletionStage<T> propose(Function<byte[], CompletionStage<Long>> log, ClusterRecord record, BiFunction<ClusterState, ClusterState, T> result) {
+    <T> CompletionStage<T> propose(
+            Function<byte[], CompletionStage<Long>> log,
+            ClusterRecord record,
+            BiFunction<ClusterState, ClusterState, T> result) {
         long number = lastNumber.incrementAndGet();
         CompletableFuture<T> outcome = new CompletableFuture<>();
         pending.put(number, new Pending<>(outcome, result));
@@ -56,7 +58,11 @@ final class Proposals implements ClusterMachine.Outcomes {
 
     private byte[] entry(long number, ClusterRecord record) {
         byte[] bytes = ClusterRecordCodec.encode(record);
-        return ByteBuffer.allocate(ClusterMachine.PROPOSAL_BYTES + bytes.length).putLong(session).putLong(number).put(bytes).array();
+        return ByteBuffer.allocate(ClusterMachine.PROPOSAL_BYTES + bytes.length)
+                .putLong(session)
+                .putLong(number)
+                .put(bytes)
+                .array();
     }
 
     @Override
@@ -69,7 +75,8 @@ final class Proposals implements ClusterMachine.Outcomes {
 
     /** No further outcome will be reported. */
     void abandon(Throwable cause) {
-        Refused unknown = new Refused(Errors.REQUEST_TIMED_OUT.code(), "The metadata failed, and the change may have happened: " + cause);
+        Refused unknown = new Refused(
+                Errors.REQUEST_TIMED_OUT.code(), "The metadata failed, and the change may have happened: " + cause);
         pending.values().forEach(waiting -> waiting.outcome().completeExceptionally(unknown));
         pending.clear();
     }

@@ -1,14 +1,9 @@
 package io.kagami.broker.cluster;
 
-import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.cluster.IdentityFile.Identity;
-import java.util.UUID;
-import io.kagami.raft.Quorum;
-import io.kagami.raft.Raft;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecord.BrokerConfigChanged;
-import io.kagami.broker.core.cluster.ClusterRecord.ClusterIdSet;
 import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
 import io.kagami.broker.core.cluster.ClusterRecord.GroupConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
@@ -27,22 +22,19 @@ import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicGrown;
-import io.kagami.broker.core.cluster.ClusterRecordCodec;
 import io.kagami.broker.core.cluster.ClusterState;
-import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.protocol.Causes;
 import io.kagami.raft.FileRaftStore;
-import io.kagami.raft.ProposalFailed;
+import io.kagami.raft.Quorum;
+import io.kagami.raft.Raft;
 import io.kagami.raft.RaftLoop;
 import io.kagami.raft.StoreFault;
-import io.kagami.raft.Transport;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Collection;
@@ -52,10 +44,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
@@ -65,23 +56,21 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The cluster's metadata in a Raft group. Any node proposes. The rules judge a change when it is applied, so the order in the log decides races. */
 public final class RaftCluster implements Cluster {
-    
+
     private static final Pattern CLUSTER_ID = Pattern.compile("[a-zA-Z0-9_-]{1,64}");
     private static final int EXIT_CODE_AFTER_FAILURE = 1;
 
     private final int nodeId;
     private final Uuid directoryId;
-private final QuorumLink link;
-private final Proposals proposals;
-private final MetadataLoop loop;
-private final ClusterMachine machine;
-private final Consumer<Throwable> fatal;
-/** Of proposals whose outcome is open: they aren't in the metadata yet, and need files as well. */
+    private final QuorumLink link;
+    private final Proposals proposals;
+    private final MetadataLoop loop;
+    private final ClusterMachine machine;
+    private final Consumer<Throwable> fatal;
+    /** Of proposals whose outcome is open: they aren't in the metadata yet, and need files as well. */
     private final AtomicLong partitionsOnTheirWay = new AtomicLong();
 
     private volatile Raft raft;
@@ -104,7 +93,8 @@ private final Consumer<Throwable> fatal;
     }
 
     /** Opens the metadata of a stopped node, which must be the only voter. */
-    public static RaftCluster start(Path directory, int nodeId, String clusterIdOrNull, InstantSource clock, Consumer<Throwable> fatal) {
+    public static RaftCluster start(
+            Path directory, int nodeId, String clusterIdOrNull, InstantSource clock, Consumer<Throwable> fatal) {
         return start(directory, nodeId, clusterIdOrNull, clock, fatal, QuorumLink.OFFLINE);
     }
 
@@ -117,7 +107,13 @@ private final Consumer<Throwable> fatal;
      * @throws StoreFault when the directory cannot be used, naming the file and what to do
      */
     public static RaftCluster start(
-            Path directory, int nodeId, String clusterIdOrNull, InstantSource clock, Consumer<Throwable> fatal, QuorumLink link) { if (clusterIdOrNull != null && !CLUSTER_ID.matcher(clusterIdOrNull).matches()) {
+            Path directory,
+            int nodeId,
+            String clusterIdOrNull,
+            InstantSource clock,
+            Consumer<Throwable> fatal,
+            QuorumLink link) {
+        if (clusterIdOrNull != null && !CLUSTER_ID.matcher(clusterIdOrNull).matches()) {
             throw new StoreFault("Invalid cluster.id '" + clusterIdOrNull + "': it must match " + CLUSTER_ID + ".");
         }
         FileRaftStore store = FileRaftStore.open(directory);
@@ -128,7 +124,12 @@ private final Consumer<Throwable> fatal;
             store.close();
             throw e;
         }
-        RaftCluster cluster = new RaftCluster(nodeId, identity.directoryId(), link, clock.millis() << 20 ^ Uuid.randomUuid().getLeastSignificantBits(), fatal);
+        RaftCluster cluster = new RaftCluster(
+                nodeId,
+                identity.directoryId(),
+                link,
+                clock.millis() << 20 ^ Uuid.randomUuid().getLeastSignificantBits(),
+                fatal);
         try {
             cluster.join(directory, store, identity, clusterIdOrNull);
             return cluster;
@@ -146,7 +147,9 @@ private final Consumer<Throwable> fatal;
             return stored;
         }
         Uuid directoryId = FileRaftStore.owner(directory)
-                .map(owner -> new Uuid(owner.directoryId().getMostSignificantBits(), owner.directoryId().getLeastSignificantBits()))
+                .map(owner -> new Uuid(
+                        owner.directoryId().getMostSignificantBits(),
+                        owner.directoryId().getLeastSignificantBits()))
                 .orElseGet(Uuid::randomUuid);
         Identity completed = new Identity(directoryId, stored.clusterId());
         IdentityFile.write(directory, nodeId, completed);
@@ -155,7 +158,8 @@ private final Consumer<Throwable> fatal;
 
     private void join(Path directory, FileRaftStore store, Identity identity, String configured) {
         String expected = configured != null ? configured : identity.clusterId();
-        raft = RaftLoop.start(link.config(nodeId, toJava(directoryId)).withClusterId(configured), store, link, machine, this::fail);
+        raft = RaftLoop.start(
+                link.config(nodeId, toJava(directoryId)).withClusterId(configured), store, link, machine, this::fail);
         link.connect(expected, raft::receive);
         loop.await(() -> {});
         String clusterId = new ClusterJoin(this, link).settleClusterId(directory, identity.clusterId(), configured);
@@ -220,7 +224,8 @@ private final Consumer<Throwable> fatal;
     }
 
     private static CompletionStage<Void> translated(CompletionStage<Void> outcome) {
-        return outcome.exceptionallyCompose(failure -> CompletableFuture.failedFuture(Proposals.refusedBecause(failure)));
+        return outcome.exceptionallyCompose(
+                failure -> CompletableFuture.failedFuture(Proposals.refusedBecause(failure)));
     }
 
     private static UUID toJava(Uuid id) {
@@ -284,8 +289,12 @@ private final Consumer<Throwable> fatal;
     @Override
     public CompletionStage<ClusterImage> createInternalTopic(
             String name, int partitions, Map<String, String> configs, int replicationFactor) {
-        if (!image().brokers().nodes().isEmpty() && quorum().voters().stream().anyMatch(voter -> image().brokers().node(voter.node().id()).isEmpty())) {
-            return CompletableFuture.failedFuture(new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), "Not all voters of the new cluster have registered yet."));
+        if (!image().brokers().nodes().isEmpty()
+                && quorum().voters().stream()
+                        .anyMatch(voter ->
+                                image().brokers().node(voter.node().id()).isEmpty())) {
+            return CompletableFuture.failedFuture(new Refused(
+                    Errors.COORDINATOR_NOT_AVAILABLE.code(), "Not all voters of the new cluster have registered yet."));
         }
         int possible = Math.max(1, image().brokers().all().size());
         return createTopic(name, partitions, configs, Placement.automatic(Math.min(replicationFactor, possible)));
@@ -432,10 +441,10 @@ private final Consumer<Throwable> fatal;
     @Override
     public void close() {
         try (loop) {
-if (raft != null) {
-raft.close();
-}
-}
+            if (raft != null) {
+                raft.close();
+            }
+        }
     }
 
     private CompletionStage<ClusterImage> propose(ClusterRecord record) {
@@ -444,5 +453,5 @@ raft.close();
 
     private <T> CompletionStage<T> propose(ClusterRecord record, BiFunction<ClusterState, ClusterState, T> answer) {
         return proposals.propose(raft::propose, record, answer);
-}
+    }
 }

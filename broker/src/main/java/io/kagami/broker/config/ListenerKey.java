@@ -58,11 +58,27 @@ record ListenerKey(String key, String defaultValue, ValueRule rule, String doc) 
                     "DEFAULT",
                     TEXT,
                     "Rules that map the subject of a client certificate to a user name."),
-            new ListenerKey(HOST_NAME_CHECK, "https", TEXT, "Checks that a peer node's certificate has its advertised host name. An empty value skips the check."),
-            new ListenerKey("sasl.kerberos.service.name", "kafka", TEXT, "Service name in the Kerberos principals of peer nodes."),
-            new ListenerKey("sasl.oauthbearer.token.endpoint.url", "", TEXT, "Where this node gets the token for its peers: an https, http or file URL."),
+            new ListenerKey(
+                    HOST_NAME_CHECK,
+                    "https",
+                    TEXT,
+                    "Checks that a peer node's certificate has its advertised host name. An empty value skips the check."),
+            new ListenerKey(
+                    "sasl.kerberos.service.name",
+                    "kafka",
+                    TEXT,
+                    "Service name in the Kerberos principals of peer nodes."),
+            new ListenerKey(
+                    "sasl.oauthbearer.token.endpoint.url",
+                    "",
+                    TEXT,
+                    "Where this node gets the token for its peers: an https, http or file URL."),
             new ListenerKey("sasl.oauthbearer.client.credentials.client.id", "", TEXT, "OAuth client ID of this node."),
-            new ListenerKey("sasl.oauthbearer.client.credentials.client.secret", "", SECRET, "OAuth client secret of this node."),
+            new ListenerKey(
+                    "sasl.oauthbearer.client.credentials.client.secret",
+                    "",
+                    SECRET,
+                    "OAuth client secret of this node."),
             new ListenerKey("sasl.oauthbearer.scope", "", TEXT, "Scope that this node requests for its token."),
             new ListenerKey("ssl.protocol", "TLSv1.3", TEXT, "Highest TLS version."),
             new ListenerKey(

@@ -115,7 +115,8 @@ final class ListenerReader {
             checkPeerMechanism(security, ListenerKey.CONTROLLER_MECHANISM);
         }
         boolean unprotected = !security.isSecured()
-                || (!security.authenticates() && text.apply(BrokerKey.AUTHORIZER).isEmpty());
+                || (!security.authenticates()
+                        && text.apply(BrokerKey.AUTHORIZER).isEmpty());
         if (unprotected && !loopback(listener.address().host())) {
             String exposure = "controller listener " + listener
                     + (security.isSecured() ? " requires no client certificate" : " is plaintext")
@@ -123,7 +124,8 @@ final class ListenerReader {
             if (!Boolean.parseBoolean(text.apply(BrokerKey.ALLOW_PLAINTEXT))) {
                 throw fault.apply(
                         BrokerKey.LISTENERS,
-                        exposure + ". Use SASL_SSL or SSL with ssl.client.auth=required, or set allow.plaintext=true to accept that");
+                        exposure
+                                + ". Use SASL_SSL or SSL with ssl.client.auth=required, or set allow.plaintext=true to accept that");
             }
             warnings.accept(exposure);
         }

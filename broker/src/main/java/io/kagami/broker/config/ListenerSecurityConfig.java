@@ -1,8 +1,8 @@
 package io.kagami.broker.config;
 
-import io.kagami.protocol.security.SecurityPolicy;
-import io.kagami.protocol.security.SecurityKeys;
 import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.security.SecurityKeys;
+import io.kagami.protocol.security.SecurityPolicy;
 import io.kagami.protocol.security.ServerTls;
 import java.util.HashMap;
 import java.util.List;

@@ -10,8 +10,10 @@ public final class PeerConfig {
     public static PeerSettings of(BrokerConfig config) {
         ClusterConfig cluster = config.cluster();
         SecurityConfig security = config.security();
-        // A batch is returned whole, and may be as large as the Produce request or the source's response that brought it.
-        int batchBytesMax = Math.max(config.requestBytesMax(), config.mirroring().frameBytesMax());
+        // A batch is returned whole, and may be as large as the Produce request or the source's response that brought
+        // it.
+        int batchBytesMax =
+                Math.max(config.requestBytesMax(), config.mirroring().frameBytesMax());
         return new PeerSettings(
                 config.nodeId(),
                 cluster.standalone(),

@@ -1,9 +1,9 @@
 package io.kagami.broker.config;
 
-import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.core.security.Authorizer;
 import io.kagami.protocol.config.ConfigText;
+import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityKeys;
 import java.nio.file.Path;
 import java.util.List;

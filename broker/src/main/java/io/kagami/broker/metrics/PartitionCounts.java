@@ -34,7 +34,8 @@ record PartitionCounts(
                 }
             }
         }
-        return new PartitionCounts(image.index(), replicas, leaders, underReplicated, underMinIsr, reassigning, offline);
+        return new PartitionCounts(
+                image.index(), replicas, leaders, underReplicated, underMinIsr, reassigning, offline);
     }
 
     static boolean isOffline(PartitionImage partition) {

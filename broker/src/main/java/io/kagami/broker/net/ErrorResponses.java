@@ -1,10 +1,10 @@
 package io.kagami.broker.net;
 
-import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
 import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsResponse;

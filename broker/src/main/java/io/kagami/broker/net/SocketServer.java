@@ -1,7 +1,5 @@
 package io.kagami.broker.net;
 
-import java.util.function.Predicate;
-import java.util.function.BooleanSupplier;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.Transports;
 import io.netty.bootstrap.ServerBootstrap;
@@ -20,7 +18,9 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Listening sockets and the event loops behind them: {@code netty-accept} and {@code netty-io-N}. */
@@ -162,7 +162,8 @@ public final class SocketServer implements AutoCloseable {
                 .childOption(
                         ChannelOption.WRITE_BUFFER_WATER_MARK,
                         new WriteBufferWaterMark(options.outputBytesMax() / 2, options.outputBytesMax()))
-                .handler(new PacedAccept(rate, () -> listenerCount > 1 && brokers.getAsBoolean(), descriptors, observer))
+                .handler(
+                        new PacedAccept(rate, () -> listenerCount > 1 && brokers.getAsBoolean(), descriptors, observer))
                 .childHandler(pipeline);
         if (options.sendBufferBytes() > 0) {
             bootstrap.childOption(ChannelOption.SO_SNDBUF, options.sendBufferBytes());

@@ -17,7 +17,13 @@ import org.apache.kafka.common.errors.CorruptRecordException;
  * @param diverging null unless the logs diverge
  */
 public record LeaderResponse(
-        int leaderEpoch, long fetchOffset, boolean outOfRange, EpochEnd diverging, ByteBuffer records, long highWatermark, long startOffset) {
+        int leaderEpoch,
+        long fetchOffset,
+        boolean outOfRange,
+        EpochEnd diverging,
+        ByteBuffer records,
+        long highWatermark,
+        long startOffset) {
     /** On the partition's loop. */
     void applyTo(PartitionLog log, ReplicaRole role) {
         if (outOfRange) {
@@ -46,14 +52,15 @@ public record LeaderResponse(
             return;
         }
         if (walk.firstOffset() < fetchOffset) {
-            // The fetch offset lies inside a batch, as a log start can. The whole batch is kept, so that the replicas are identical.
+            // The fetch offset lies inside a batch, as a log start can. The whole batch is kept, so that the replicas
+            // are identical.
             log.truncateTo(walk.firstOffset());
             role.replaced(log.view());
         }
         ByteBuffer whole = records.duplicate().limit(records.position() + walk.validBytes());
         if (log.appendMirroredUpTo(leaderEpoch, whole).isEmpty()) {
-            throw new CorruptRecordException(
-                    "The leader of " + log.name() + " in epoch " + leaderEpoch + " sent a batch of the later epoch " + walk.maxEpoch());
+            throw new CorruptRecordException("The leader of " + log.name() + " in epoch " + leaderEpoch
+                    + " sent a batch of the later epoch " + walk.maxEpoch());
         }
     }
 }

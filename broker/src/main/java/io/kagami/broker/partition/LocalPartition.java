@@ -1,9 +1,8 @@
 package io.kagami.broker.partition;
 
-import java.util.function.ToLongFunction;
-import io.kagami.broker.core.replication.Watermarks;
-import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.log.Appended;
 import io.kagami.log.LogOptions;
 import io.kagami.log.LogView;
@@ -26,6 +25,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidRequestException;
@@ -80,7 +80,9 @@ final class LocalPartition implements Replica {
             PartitionLog log,
             Mode mode,
             String mirror,
-            int leaderEpoch, TopicRules rules, LocalNode node) {
+            int leaderEpoch,
+            TopicRules rules,
+            LocalNode node) {
         this.topic = topic;
         this.topicId = topicId;
         this.number = number;
@@ -92,7 +94,7 @@ final class LocalPartition implements Replica {
         this.leaderEpoch = leaderEpoch;
         this.lastEpochOnline = leaderEpoch;
         this.rules = rules;
-this.role = new ReplicaRole(new PartitionId(topicId, number), topic + "-" + number, node, waiters::passed);
+        this.role = new ReplicaRole(new PartitionId(topicId, number), topic + "-" + number, node, waiters::passed);
     }
 
     @Override
@@ -195,7 +197,8 @@ this.role = new ReplicaRole(new PartitionId(topicId, number), topic + "-" + numb
     public CompletionStage<Void> replicate(LeaderResponse response) {
         return onLoop(() -> {
                     refuseIfOffline();
-                    if (response.leaderEpoch() == leaderEpoch && response.fetchOffset() == log.view().endOffset()) {
+                    if (response.leaderEpoch() == leaderEpoch
+                            && response.fetchOffset() == log.view().endOffset()) {
                         response.applyTo(log, role);
                     }
                     return log.flushDue() ? flushed() : CompletableFuture.<Void>completedFuture(null);
@@ -329,7 +332,8 @@ this.role = new ReplicaRole(new PartitionId(topicId, number), topic + "-" + numb
         if (role.tenure() == NOT_LEADER) {
             throw role.notLeader();
         }
-        if (offline) { throw new KafkaStorageException(this + " is offline: " + trouble());
+        if (offline) {
+            throw new KafkaStorageException(this + " is offline: " + trouble());
         }
         if (mode == Mode.MIRRORED) {
             throw new InvalidRequestException("Topic " + topic + " is read-only: it is mirrored by the cluster mirror "
@@ -558,7 +562,7 @@ this.role = new ReplicaRole(new PartitionId(topicId, number), topic + "-" + numb
     void markDeleted() {
         assert loop.inLoop();
         deleted = true;
-role.resign();
+        role.resign();
         wakeAll();
     }
 
@@ -632,7 +636,7 @@ role.resign();
             lastEpochOnline = leaderEpoch;
             offline = true;
             log.retire();
-role.onStorageFailure();
+            role.onStorageFailure();
             wakeAll();
         }
     }
@@ -659,8 +663,8 @@ role.onStorageFailure();
         } else if (found != null && !found.offline()) {
             found.reconfigure(options);
             log = found;
-role.replaced(found.view());
-offline = false;
+            role.replaced(found.view());
+            offline = false;
             int renewed = renewals + 1; // one writer
             renewals = renewed;
             LOG.info(

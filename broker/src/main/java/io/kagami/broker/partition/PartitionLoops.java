@@ -44,11 +44,11 @@ public final class PartitionLoops implements AutoCloseable {
     }
 
     /** How long the slowest current task has been running. */
-long blockedMs() {
-return all.stream().mapToLong(PartitionLoop::busyMs).max().orElse(0);
-}
+    long blockedMs() {
+        return all.stream().mapToLong(PartitionLoop::busyMs).max().orElse(0);
+    }
 
-/** The queued tasks of all loops. */
+    /** The queued tasks of all loops. */
     public int queued() {
         return all.stream().mapToInt(PartitionLoop::queued).sum();
     }

@@ -1,12 +1,12 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.ReplicationChange.Failure;
-import io.kagami.broker.core.cluster.ReplicationPolicy;
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.ReplicationChange.Failure;
+import io.kagami.broker.core.cluster.ReplicationPolicy;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.log.LogDirectory;
@@ -76,8 +76,12 @@ public final class PartitionTable implements Partitions {
         this(directory, loops, logOptions, topicDefaults, LocalNode.UNREGISTERED);
     }
 
-    public PartitionTable(LogDirectory directory, PartitionLoops loops, BiFunction<String, Map<String, String>, LogOptions> logOptions,
-            Supplier<Map<String, String>> topicDefaults, LocalNode node) {
+    public PartitionTable(
+            LogDirectory directory,
+            PartitionLoops loops,
+            BiFunction<String, Map<String, String>, LogOptions> logOptions,
+            Supplier<Map<String, String>> topicDefaults,
+            LocalNode node) {
         this.node = node;
         this.directory = directory;
         this.loops = loops;
@@ -95,11 +99,11 @@ public final class PartitionTable implements Partitions {
     }
 
     /** How long the slowest current task of a partition loop has been running. */
-public long blockedMs() {
-return loops.blockedMs();
-}
+    public long blockedMs() {
+        return loops.blockedMs();
+    }
 
-public List<Replica> replicas() {
+    public List<Replica> replicas() {
         return List.copyOf(tables.byName.values());
     }
 
@@ -169,19 +173,26 @@ public List<Replica> replicas() {
             work.clear();
         }
         Set<LogName> lost = starting && !after.brokers().singleNode() ? missingLogs(after) : Set.of();
-createTogether(before, after, starting);
+        createTogether(before, after, starting);
         Map<LogName, LocalPartition> made = new java.util.concurrent.ConcurrentHashMap<>();
         for (TopicImage topic : after.topics().values()) {
             TopicImage old = before.topics().get(topic.name());
             boolean same = old != null && old.id().equals(topic.id());
-            if (!same || !old.equals(topic) || !before.brokerConfigs().equals(after.brokerConfigs()) || !before.policy(old).equals(after.policy(topic))) {
+            if (!same
+                    || !old.equals(topic)
+                    || !before.brokerConfigs().equals(after.brokerConfigs())
+                    || !before.policy(old).equals(after.policy(topic))) {
                 adapt(topic, same ? old : null, before, after, starting, made, work);
             }
         }
         await(work);
         if (starting && !after.brokers().singleNode()) {
-            made.forEach((name, partition) -> partition.role()
-                    .damaged(lost.contains(name) ? Failure.LOST : directory.stoppedCleanly(name) ? null : Failure.RECOVERED));
+            made.forEach((name, partition) -> partition
+                    .role()
+                    .damaged(
+                            lost.contains(name)
+                                    ? Failure.LOST
+                                    : directory.stoppedCleanly(name) ? null : Failure.RECOVERED));
         }
         if (!made.isEmpty()) {
             byName.putAll(made);
@@ -191,8 +202,11 @@ createTogether(before, after, starting);
 
     private Set<LogName> missingLogs(ClusterImage image) {
         Set<LogName> missing = hosted(image);
-        missing.removeIf(name -> directory.get(name)
-                .filter(log -> log.offline() || log.topicId().equals(toJava(image.topics().get(name.topic()).id())))
+        missing.removeIf(name -> directory
+                .get(name)
+                .filter(log -> log.offline()
+                        || log.topicId()
+                                .equals(toJava(image.topics().get(name.topic()).id())))
                 .isPresent());
         return missing;
     }
@@ -223,7 +237,9 @@ createTogether(before, after, starting);
             LogOptions options = logOptions.apply(topic.name(), topic.configs());
             for (int i = 0; i < topic.partitions(); i++) {
                 LogName name = new LogName(topic.name(), i);
-                if (topic.partition(i).hostedBy(node.id()) && !tables.byName.containsKey(name) && directory.get(name).isEmpty()) {
+                if (topic.partition(i).hostedBy(node.id())
+                        && !tables.byName.containsKey(name)
+                        && directory.get(name).isEmpty()) {
                     wanted.add(new NewLog(name, toJava(topic.id()), options));
                 }
             }
@@ -240,10 +256,12 @@ createTogether(before, after, starting);
     }
 
     /** Takes out the replicas of a topic that was deleted, or that were reassigned to other brokers. */
-    private void remove(TopicImage old, TopicImage now, Map<LogName, LocalPartition> byName, List<LocalPartition> gone) {
+    private void remove(
+            TopicImage old, TopicImage now, Map<LogName, LocalPartition> byName, List<LocalPartition> gone) {
         boolean deleted = now == null || !now.id().equals(old.id()) || now.incarnation() != old.incarnation();
         for (int i = 0; i < old.partitions(); i++) {
-            LocalPartition partition = deleted || !now.partition(i).hostedBy(node.id()) ? byName.remove(new LogName(old.name(), i)) : null;
+            LocalPartition partition =
+                    deleted || !now.partition(i).hostedBy(node.id()) ? byName.remove(new LogName(old.name(), i)) : null;
             if (partition != null) {
                 gone.add(partition);
             }
@@ -264,8 +282,9 @@ createTogether(before, after, starting);
      * Follows no further change, and waits for the one that is being followed; the partitions stay. To be called before the loops end: what
      * the metadata takes up later is followed at the next start.
      */
-    public synchronized void close() { closed = true;
-tables.byName.values().forEach(each -> each.role().stopWaiting());
+    public synchronized void close() {
+        closed = true;
+        tables.byName.values().forEach(each -> each.role().stopWaiting());
     }
 
     /** Creates what is missing and tells what exists. {@code old} is null when the topic (this incarnation of it) is new here. */
@@ -279,7 +298,7 @@ tables.byName.values().forEach(each -> each.role().stopWaiting());
             List<CompletableFuture<Void>> work) {
         TopicRules rules = TopicRules.of(topic.configs(), topicDefaults.get());
         ReplicationPolicy policy = after.policy(topic);
-boolean reconfigured = old == null
+        boolean reconfigured = old == null
                 || !old.configs().equals(topic.configs())
                 || !before.brokerConfigs().equals(after.brokerConfigs());
         for (int i = 0; i < topic.partitions(); i++) {
@@ -298,17 +317,18 @@ boolean reconfigured = old == null
                     LocalPartition created =
                             open(topic, number, loop, mode == null ? stopping(topic, number) : mode, rules, starting);
                     created.follow(null, topic.mirror(), assignment, minIsr, rules);
-place(created);
+                    place(created);
                     made.put(new LogName(topic.name(), number), created);
                 }));
                 continue;
             }
             Mode modeBefore = old == null || number >= old.partitions() ? null : modeOf(old, before);
             Mode change = mode == modeBefore ? null : mode;
-            
+
             // a change of many topics says nothing new to most partitions
             if (change != null
-                    || !assignment.equals(existing.role().image()) || minIsr != existing.role().minIsr()
+                    || !assignment.equals(existing.role().image())
+                    || minIsr != existing.role().minIsr()
                     || reconfigured
                     || !Objects.equals(topic.mirror(), old.mirror())) {
                 work.add(onLoop(existing, () -> {
@@ -368,7 +388,9 @@ place(created);
                 log,
                 mode,
                 topic.mirror(),
-                topic.partition(number).leaderEpoch(), rules, node);
+                topic.partition(number).leaderEpoch(),
+                rules,
+                node);
     }
 
     /** Null of a topic that is to be stopped: the stop sequence opens each partition when it has ended there, and nobody else. */
@@ -425,7 +447,9 @@ place(created);
     public CompletionStage<?> begin(Epochs raising) {
         epochs = raising;
         List<LeaderEpochRaised> raises = tables.byName.entrySet().stream()
-                .filter(each -> !directory.stoppedCleanly(each.getKey()) && !isMirrored(each.getValue()) && image.brokers().singleNode())
+                .filter(each -> !directory.stoppedCleanly(each.getKey())
+                        && !isMirrored(each.getValue())
+                        && image.brokers().singleNode())
                 .map(each -> nextEpoch(each.getValue()))
                 .toList();
         return raises.isEmpty() ? CompletableFuture.completedFuture(null) : raising.raise(raises);
@@ -458,8 +482,11 @@ place(created);
                     continue;
                 }
                 Uuid id = fromJava(log.topicId());
-                boolean reassigned = !known.contains(log.name()) && image.partition(new PartitionId(id, log.name().partition())).isPresent();
-                if (!image.brokers().singleNode() && (reassigned || image.retired().containsKey(id))) {
+                boolean reassigned = !known.contains(log.name())
+                        && image.partition(new PartitionId(id, log.name().partition()))
+                                .isPresent();
+                if (!image.brokers().singleNode()
+                        && (reassigned || image.retired().containsKey(id))) {
                     directory.delete(log.name());
                     LOG.info("Deleted the log of {}, which this broker no longer hosts", log.name());
                 } else if (!known.contains(log.name())) {
@@ -562,7 +589,7 @@ place(created);
             try {
                 found = directory.create(name, toJava(partition.topicId()), options);
                 partition.role().damaged(Failure.LOST);
-LOG.warn("{} begins anew: its log is in none of the data directories", partition);
+                LOG.warn("{} begins anew: its log is in none of the data directories", partition);
             } catch (StorageFault e) {
                 LOG.warn("{} stays offline: {}", partition, e.getMessage());
             }

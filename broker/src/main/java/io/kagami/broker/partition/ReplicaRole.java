@@ -129,7 +129,9 @@ public final class ReplicaRole {
             return new ReplicaState(id, node.id(), Watermarks.ZERO, 0, 0);
         }
         // A partition that had one replica until now has committed its whole log.
-        Watermarks committed = image != null ? watermarks(view) : stored.within(view.startOffset(), view.endOffset(), view.lastStableOffset());
+        Watermarks committed = image != null
+                ? watermarks(view)
+                : stored.within(view.startOffset(), view.endOffset(), view.lastStableOffset());
         return new ReplicaState(id, node.id(), committed, view.endOffset(), view.lastStableOffset());
     }
 
@@ -158,7 +160,9 @@ public final class ReplicaRole {
     }
 
     public synchronized Optional<IsrChange> isrChange(Brokers brokers, long lagMaxMs) {
-        return state == null ? Optional.empty() : state.isrChange(brokers, node.nowMs().getAsLong(), lagMaxMs);
+        return state == null
+                ? Optional.empty()
+                : state.isrChange(brokers, node.nowMs().getAsLong(), lagMaxMs);
     }
 
     public void onIsrChangeDecided(IsrChange change) {
@@ -217,11 +221,11 @@ public final class ReplicaRole {
     }
 
     /** The broker stops. */
-void stopWaiting() {
-abort(notLeader(), tenure);
-}
+    void stopWaiting() {
+        abort(notLeader(), tenure);
+    }
 
-/** The replica is deleted. */
+    /** The replica is deleted. */
     void resign() {
         abort(notLeader(), Partition.NOT_LEADER);
     }
@@ -278,7 +282,8 @@ abort(notLeader(), tenure);
     }
 
     private ApiException notEnoughReplicas() {
-        return new NotEnoughReplicasAfterAppendException("The ISR of " + name + " is " + image.isr() + ", below min.insync.replicas=" + minIsr + ".");
+        return new NotEnoughReplicasAfterAppendException(
+                "The ISR of " + name + " is " + image.isr() + ", below min.insync.replicas=" + minIsr + ".");
     }
 
     private ApiException timedOut() {

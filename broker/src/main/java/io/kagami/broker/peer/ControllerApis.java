@@ -2,7 +2,6 @@ package io.kagami.broker.peer;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import java.util.function.BiFunction;
 import io.kagami.broker.net.CloseConnection;
 import io.kagami.broker.net.ErrorResponses;
 import io.kagami.broker.net.Session;
@@ -19,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -40,7 +40,8 @@ final class ControllerApis {
     private final PeerSettings settings;
     private final Supplier<String> clusterId;
     private final BiConsumer<Kind, byte[]> receiver;
-    private final AtomicReference<BiFunction<Request, Session, CompletionStage<ApiMessage>>> admin = new AtomicReference<>();
+    private final AtomicReference<BiFunction<Request, Session, CompletionStage<ApiMessage>>> admin =
+            new AtomicReference<>();
 
     ControllerApis(PeerSettings settings, Supplier<String> clusterId, BiConsumer<Kind, byte[]> receiver) {
         this.settings = settings;

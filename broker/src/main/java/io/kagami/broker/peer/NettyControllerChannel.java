@@ -1,21 +1,21 @@
 package io.kagami.broker.peer;
 
-import org.apache.kafka.common.protocol.ApiMessage;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CompletableFuture;
-import io.kagami.protocol.client.HostPort;
-import io.kagami.protocol.client.NettyConnection;
 import io.kagami.broker.peer.PeerProblems.Problem;
 import io.kagami.protocol.client.AdvertisedHosts;
 import io.kagami.protocol.client.ClientOptions;
+import io.kagami.protocol.client.HostPort;
+import io.kagami.protocol.client.NettyConnection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -81,7 +81,8 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
     CompletionStage<ApiMessage> request(String address, ApiMessage request) {
         try {
             return NettyConnection.connect(requestOptions, HostPort.parse(address, -1), loops.get())
-                    .thenCompose(connection -> connection.send(request).whenComplete((reply, failure) -> connection.close()))
+                    .thenCompose(
+                            connection -> connection.send(request).whenComplete((reply, failure) -> connection.close()))
                     .thenApply(reply -> {
                         try (reply) {
                             return reply.body();

@@ -67,10 +67,11 @@ final class NettyPeers implements Peers, AutoCloseable {
         if (!registered.isBroker(broker)) {
             return failed(broker, "it is not registered");
         }
-        Optional<Endpoint> endpoint = registered.node(broker).orElseThrow().registration().endpoints().entrySet().stream()
-                .filter(each -> each.getKey().equalsIgnoreCase(listener))
-                .map(Map.Entry::getValue)
-                .findFirst();
+        Optional<Endpoint> endpoint =
+                registered.node(broker).orElseThrow().registration().endpoints().entrySet().stream()
+                        .filter(each -> each.getKey().equalsIgnoreCase(listener))
+                        .map(Map.Entry::getValue)
+                        .findFirst();
         if (endpoint.isEmpty()) {
             return failed(
                     broker,

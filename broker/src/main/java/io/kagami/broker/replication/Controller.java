@@ -42,7 +42,8 @@ final class Controller {
     }
 
     void tick(Quorum quorum, long nowMs) {
-        // The published image waits for this node's data disks, and a hung one must not keep the node from being fenced.
+        // The published image waits for this node's data disks, and a hung one must not keep the node from being
+        // fenced.
         ClusterImage image = cluster.applied();
         if (!quorum.leading() || image.brokers().singleNode()) {
             sessions = null;
@@ -63,15 +64,20 @@ final class Controller {
         }
         if (nowMs - grownMs >= GROW_EVERY_MS) {
             grownMs = nowMs;
-            Balancing.growReplicas(image, Topic.GROUP_METADATA_TOPIC_NAME, config.offsetsReplicationFactor()).ifPresent(this::propose);
-            Balancing.growReplicas(image, Topic.TRANSACTION_STATE_TOPIC_NAME, config.transactionsReplicationFactor()).ifPresent(this::propose);
+            Balancing.growReplicas(image, Topic.GROUP_METADATA_TOPIC_NAME, config.offsetsReplicationFactor())
+                    .ifPresent(this::propose);
+            Balancing.growReplicas(image, Topic.TRANSACTION_STATE_TOPIC_NAME, config.transactionsReplicationFactor())
+                    .ifPresent(this::propose);
         }
     }
 
     /** A change that fails is due again at a later tick. */
     private void propose(ReplicationChange change) {
         cluster.changeReplication(change).exceptionally(failure -> {
-            LOG.info("The controller's {} record was not applied: {}", change.getClass().getSimpleName(), Causes.of(failure).getMessage());
+            LOG.info(
+                    "The controller's {} record was not applied: {}",
+                    change.getClass().getSimpleName(),
+                    Causes.of(failure).getMessage());
             return null;
         });
     }

@@ -7,7 +7,13 @@ import java.util.function.ObjLongConsumer;
 
 /** What the fetchers of a broker share. */
 record FetcherContext(
-        int self, long brokerEpoch, ClusterConfig config, Peers peers, ReplicationThrottle throttle, LongSupplier nowMs, ObjLongConsumer<Runnable> timer) {
+        int self,
+        long brokerEpoch,
+        ClusterConfig config,
+        Peers peers,
+        ReplicationThrottle throttle,
+        LongSupplier nowMs,
+        ObjLongConsumer<Runnable> timer) {
     void schedule(Runnable task, long delayMs) {
         timer.accept(task, delayMs);
     }

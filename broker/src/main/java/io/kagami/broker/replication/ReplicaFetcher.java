@@ -60,7 +60,7 @@ final class ReplicaFetcher {
     private boolean busy;
 
     private boolean timerSet;
-private boolean failing;
+    private boolean failing;
     private boolean closed;
 
     ReplicaFetcher(int leader, FetcherContext context) {
@@ -125,11 +125,11 @@ private boolean failing;
     }
 
     private synchronized void onTimer() {
-timerSet = false;
-pump();
-}
+        timerSet = false;
+        pump();
+    }
 
-private synchronized void resume() {
+    private synchronized void resume() {
         busy = false;
         pump();
     }
@@ -170,13 +170,21 @@ private synchronized void resume() {
             pause(id, BACKOFF_MAX_MS);
             return;
         }
-        long throttleMs = context.throttle().applies(replica, context.self()) ? context.throttle().delayMs() : 0;
+        long throttleMs = context.throttle().applies(replica, context.self())
+                ? context.throttle().delayMs()
+                : 0;
         if (throttleMs > 0) {
             pause(id, Math.min(throttleMs, BACKOFF_MAX_MS));
             return;
         }
         LogView view = replica.view();
-        session.put(id, new Slot(view.endOffset(), view.lastEpoch(), assignment.leaderEpoch(), context.config().fetchPartitionBytesMax()));
+        session.put(
+                id,
+                new Slot(
+                        view.endOffset(),
+                        view.lastEpoch(),
+                        assignment.leaderEpoch(),
+                        context.config().fetchPartitionBytesMax()));
     }
 
     private void pause(PartitionId id, long ms) {
@@ -186,7 +194,8 @@ private synchronized void resume() {
 
     private FetchRequestData request(Plan<PartitionId> plan, int waitMs) {
         Map<Uuid, FetchTopic> topics = new LinkedHashMap<>();
-        plan.toSend().forEach((id, slot) -> topics.computeIfAbsent(id.topicId(), topicId -> new FetchTopic().setTopicId(topicId))
+        plan.toSend().forEach((id, slot) -> topics.computeIfAbsent(
+                        id.topicId(), topicId -> new FetchTopic().setTopicId(topicId))
                 .partitions()
                 .add(new FetchPartition()
                         .setPartition(id.partition())
@@ -196,7 +205,9 @@ private synchronized void resume() {
                         .setLogStartOffset(assigned.get(id).replica().view().startOffset())
                         .setPartitionMaxBytes(slot.bytesMax())));
         return new FetchRequestData()
-                .setReplicaState(new FetchRequestData.ReplicaState().setReplicaId(context.self()).setReplicaEpoch(context.brokerEpoch()))
+                .setReplicaState(new FetchRequestData.ReplicaState()
+                        .setReplicaId(context.self())
+                        .setReplicaEpoch(context.brokerEpoch()))
                 .setMaxWaitMs(waitMs)
                 .setMinBytes(1)
                 .setMaxBytes(context.config().fetchResponseBytesMax())
@@ -262,10 +273,18 @@ private synchronized void resume() {
         }
         EpochEnd diverging = data.divergingEpoch().epoch() < 0
                 ? null
-                : new EpochEnd(data.divergingEpoch().epoch(), data.divergingEpoch().endOffset());
-        return assignment.replica()
+                : new EpochEnd(
+                        data.divergingEpoch().epoch(), data.divergingEpoch().endOffset());
+        return assignment
+                .replica()
                 .replicate(new LeaderResponse(
-                        asked.leaderEpoch(), asked.offset(), error != Errors.NONE, diverging, records, data.highWatermark(), data.logStartOffset()))
+                        asked.leaderEpoch(),
+                        asked.offset(),
+                        error != Errors.NONE,
+                        diverging,
+                        records,
+                        data.highWatermark(),
+                        data.logStartOffset()))
                 .handle((done, failure) -> {
                     onApplied(id, assignment, failure);
                     return null;
@@ -290,7 +309,11 @@ private synchronized void resume() {
         long beforeMs = backoffsMs.getOrDefault(id, 0L);
         long nextMs = Math.min(BACKOFF_MAX_MS, Math.max(BACKOFF_MIN_MS, 2 * beforeMs));
         if (nextMs == BACKOFF_MAX_MS && beforeMs < BACKOFF_MAX_MS) {
-            LOG.warn("Cannot replicate {} from broker {}; retrying: {}", assigned.get(id).replica(), leader, reason);
+            LOG.warn(
+                    "Cannot replicate {} from broker {}; retrying: {}",
+                    assigned.get(id).replica(),
+                    leader,
+                    reason);
         }
         backoffsMs.put(id, nextMs);
         pause(id, nextMs);

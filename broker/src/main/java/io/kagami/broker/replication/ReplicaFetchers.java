@@ -24,7 +24,9 @@ final class ReplicaFetchers {
         for (Replica replica : replicas) {
             PartitionImage image = replica.role().image();
             if (image.leader() != PartitionImage.NO_LEADER && image.leader() != context.self()) {
-                int index = Math.floorMod(31 * replica.topic().hashCode() + replica.partition(), context.config().fetchers());
+                int index = Math.floorMod(
+                        31 * replica.topic().hashCode() + replica.partition(),
+                        context.config().fetchers());
                 wanted.computeIfAbsent(new Key(image.leader(), index), key -> new HashMap<>())
                         .put(replica.id(), new Assignment(replica, image.leaderEpoch()));
             }
@@ -35,6 +37,8 @@ final class ReplicaFetchers {
             }
         });
         fetchers.keySet().retainAll(wanted.keySet());
-        wanted.forEach((key, assignments) -> fetchers.computeIfAbsent(key, any -> new ReplicaFetcher(key.leader(), context)).assign(assignments));
+        wanted.forEach(
+                (key, assignments) -> fetchers.computeIfAbsent(key, any -> new ReplicaFetcher(key.leader(), context))
+                        .assign(assignments));
     }
 }

@@ -51,7 +51,8 @@ public final class ReplicationFiles {
         Map<PartitionId, Watermarks> all = new HashMap<>();
         for (String line : lines) {
             String[] fields = line.split(" ");
-            all.put(new PartitionId(Uuid.fromString(fields[0]), Integer.parseInt(fields[1])),
+            all.put(
+                    new PartitionId(Uuid.fromString(fields[0]), Integer.parseInt(fields[1])),
                     new Watermarks(Long.parseLong(fields[2]), Long.parseLong(fields[3])));
         }
         return all;
@@ -66,9 +67,14 @@ public final class ReplicationFiles {
             }
         }
         if (!now.equals(written)) {
-            write(WATERMARKS, now.entrySet().stream()
-                    .map(each -> each.getKey().topicId() + " " + each.getKey().partition() + " " + each.getValue().high() + " " + each.getValue().lastStable())
-                    .toList());
+            write(
+                    WATERMARKS,
+                    now.entrySet().stream()
+                            .map(each -> each.getKey().topicId() + " "
+                                    + each.getKey().partition() + " "
+                                    + each.getValue().high() + " "
+                                    + each.getValue().lastStable())
+                            .toList());
             written = now;
         }
     }
@@ -85,6 +91,10 @@ public final class ReplicationFiles {
 
     private void write(String name, List<String> lines) throws IOException {
         Path temporary = Files.write(directory.resolve(name + ".tmp"), lines);
-        Files.move(temporary, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        Files.move(
+                temporary,
+                directory.resolve(name),
+                StandardCopyOption.ATOMIC_MOVE,
+                StandardCopyOption.REPLACE_EXISTING);
     }
 }

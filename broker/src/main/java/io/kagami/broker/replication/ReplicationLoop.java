@@ -73,7 +73,12 @@ public final class ReplicationLoop implements AutoCloseable {
     private boolean leaving;
 
     /** The controller runs from now on, so that a long log recovery on the Raft leader does not stall the cluster. */
-    public ReplicationLoop(RaftCluster cluster, ClusterConfig config, ClusterNetwork network, long brokerEpoch, LongSupplier nowMs,
+    public ReplicationLoop(
+            RaftCluster cluster,
+            ClusterConfig config,
+            ClusterNetwork network,
+            long brokerEpoch,
+            LongSupplier nowMs,
             BiConsumer<String, Throwable> fatal) {
         this.cluster = cluster;
         this.config = config;
@@ -82,23 +87,34 @@ public final class ReplicationLoop implements AutoCloseable {
         this.nowMs = nowMs;
         this.fatal = fatal;
         this.controller = new Controller(cluster, config);
-        this.thread = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread made = new Thread(task, "replication-loop");
-            made.setDaemon(true);
-            return made;
-        }, new ThreadPoolExecutor.DiscardPolicy());
+        this.thread = new ScheduledThreadPoolExecutor(
+                1,
+                task -> {
+                    Thread made = new Thread(task, "replication-loop");
+                    made.setDaemon(true);
+                    return made;
+                },
+                new ThreadPoolExecutor.DiscardPolicy());
         network.channel().receive(Kind.HEARTBEAT, this::onHeartbeat);
         schedule(this::tick, 0);
     }
 
     /** Starts to replicate. The stage completes when the node is unfenced for the first time. Call it once requests are served. */
     public CompletableFuture<Void> serve(PartitionTable table, ReplicationThrottle followerThrottle) {
-        schedule(() -> {
-            partitions = table;
-            fetchers = new ReplicaFetchers(
-                    new FetcherContext(cluster.nodeId(), brokerEpoch, config, network.peers(), followerThrottle, nowMs, this::schedule));
-            serving = true;
-        }, 0);
+        schedule(
+                () -> {
+                    partitions = table;
+                    fetchers = new ReplicaFetchers(new FetcherContext(
+                            cluster.nodeId(),
+                            brokerEpoch,
+                            config,
+                            network.peers(),
+                            followerThrottle,
+                            nowMs,
+                            this::schedule));
+                    serving = true;
+                },
+                0);
         cluster.listen((before, after) -> {
             if (!after.brokers().singleNode() || !before.brokers().equals(after.brokers())) {
                 schedule(() -> onImage(before, after), 0);
@@ -108,22 +124,28 @@ public final class ReplicationLoop implements AutoCloseable {
     }
 
     private void schedule(Runnable task, long delayMs) {
-        thread.schedule(() -> {
-            try {
-                task.run();
-            } catch (RuntimeException | Error e) {
-                fatal.accept("The replication loop met a broken invariant", e);
-            }
-        }, delayMs, TimeUnit.MILLISECONDS);
+        thread.schedule(
+                () -> {
+                    try {
+                        task.run();
+                    } catch (RuntimeException | Error e) {
+                        fatal.accept("The replication loop met a broken invariant", e);
+                    }
+                },
+                delayMs,
+                TimeUnit.MILLISECONDS);
     }
 
     private void onImage(ClusterImage before, ClusterImage after) {
         logMembership(before, after);
-        if (after.brokers().epoch(cluster.nodeId()) == brokerEpoch && !after.brokers().node(cluster.nodeId()).orElseThrow().fenced()) {
+        if (after.brokers().epoch(cluster.nodeId()) == brokerEpoch
+                && !after.brokers().node(cluster.nodeId()).orElseThrow().fenced()) {
             unfenced.complete(null);
         }
         if (before.topics() != after.topics() && !leaving) {
-            replicated = partitions.replicas().stream().filter(replica -> replica.role().image().replicas().size() > 1).toList();
+            replicated = partitions.replicas().stream()
+                    .filter(replica -> replica.role().image().replicas().size() > 1)
+                    .toList();
             fetchers.follow(replicated);
         }
         report();
@@ -136,15 +158,20 @@ public final class ReplicationLoop implements AutoCloseable {
     }
 
     private static List<Integer> nodeIds(ClusterImage image, boolean fenced) {
-        return image.brokers().nodes().stream().filter(node -> node.fenced() == fenced).map(BrokerImage::id).toList();
+        return image.brokers().nodes().stream()
+                .filter(node -> node.fenced() == fenced)
+                .map(BrokerImage::id)
+                .toList();
     }
 
     private void tick() {
         long now = nowMs.getAsLong();
         ClusterImage image = cluster.applied();
         if (image.brokers().epoch(cluster.nodeId()) != brokerEpoch && !leaving) {
-            fatal.accept("This node has lost its registration", new IllegalStateException(
-                    "Another process has registered with node.id " + cluster.nodeId() + ", or the node was unregistered. Each node needs its own node.id."));
+            fatal.accept(
+                    "This node has lost its registration",
+                    new IllegalStateException("Another process has registered with node.id " + cluster.nodeId()
+                            + ", or the node was unregistered. Each node needs its own node.id."));
             return;
         }
         Quorum quorum = cluster.quorum();
@@ -167,7 +194,9 @@ public final class ReplicationLoop implements AutoCloseable {
     private void heartbeat(Quorum quorum, long now) {
         long blockedMs = Math.max(cluster.listenersBusyMs(), partitions.blockedMs());
         if (blockedMs > config.replicaLagMaxMs() && !hung) {
-            LOG.error("A disk has not responded for {} ms. This node stops its heartbeats and will be fenced until it does.", blockedMs);
+            LOG.error(
+                    "A disk has not responded for {} ms. This node stops its heartbeats and will be fenced until it does.",
+                    blockedMs);
         }
         hung = blockedMs > config.replicaLagMaxMs();
         if (hung) {
@@ -176,8 +205,14 @@ public final class ReplicationLoop implements AutoCloseable {
         if (quorum.leaderId() == cluster.nodeId()) {
             controller.onHeartbeat(cluster.nodeId(), brokerEpoch, now);
         } else if (!quorum.leaderAddress().isEmpty()) {
-            network.channel().send(quorum.leaderAddress(), Kind.HEARTBEAT,
-                    ByteBuffer.allocate(HEARTBEAT_BYTES).putInt(cluster.nodeId()).putLong(brokerEpoch).array());
+            network.channel()
+                    .send(
+                            quorum.leaderAddress(),
+                            Kind.HEARTBEAT,
+                            ByteBuffer.allocate(HEARTBEAT_BYTES)
+                                    .putInt(cluster.nodeId())
+                                    .putLong(brokerEpoch)
+                                    .array());
         }
     }
 
@@ -198,19 +233,25 @@ public final class ReplicationLoop implements AutoCloseable {
         }
         reportDueMs = nowMs.getAsLong() + REPORT_EVERY_MS;
         List<Replica> replicas = image.brokers().singleNode() ? List.of() : partitions.replicas();
-        BrokerReports.next(image, self, replicas.stream().map(ReplicationLoop::describe).toList()).ifPresent(change -> {
-            reporting = true;
-            propose(change, (applied, failure) -> {
-                reporting = false;
-                if (failure == null && change instanceof ReplicasFailed failed) {
-                    Set<PartitionId> ids = Set.copyOf(failed.partitions());
-                    replicas.stream().filter(replica -> ids.contains(replica.id())).forEach(replica -> replica.role().reported(failed.failure()));
-                }
-                if (failure == null) {
-                    report();
-                }
-            });
-        });
+        BrokerReports.next(
+                        image,
+                        self,
+                        replicas.stream().map(ReplicationLoop::describe).toList())
+                .ifPresent(change -> {
+                    reporting = true;
+                    propose(change, (applied, failure) -> {
+                        reporting = false;
+                        if (failure == null && change instanceof ReplicasFailed failed) {
+                            Set<PartitionId> ids = Set.copyOf(failed.partitions());
+                            replicas.stream()
+                                    .filter(replica -> ids.contains(replica.id()))
+                                    .forEach(replica -> replica.role().reported(failed.failure()));
+                        }
+                        if (failure == null) {
+                            report();
+                        }
+                    });
+                });
     }
 
     private static LocalReplica describe(Replica replica) {
@@ -218,7 +259,10 @@ public final class ReplicationLoop implements AutoCloseable {
             return new LocalReplica(replica.id(), null, null);
         }
         LogView view = replica.view();
-        return new LocalReplica(replica.id(), new LogEnd(view.lastEpoch(), view.endOffset()), replica.role().unreported());
+        return new LocalReplica(
+                replica.id(),
+                new LogEnd(view.lastEpoch(), view.endOffset()),
+                replica.role().unreported());
     }
 
     /** After an unknown outcome the replicas return the same changes, which are compare-and-set. */
@@ -229,7 +273,9 @@ public final class ReplicationLoop implements AutoCloseable {
         Map<Replica, IsrChange> changes = new LinkedHashMap<>();
         for (Replica replica : replicated) {
             if (changes.size() < ReplicationChange.PARTITIONS_MAX && replica.mode() != Partition.Mode.OFFLINE) {
-                replica.role().isrChange(cluster.image().brokers(), config.replicaLagMaxMs()).ifPresent(change -> changes.put(replica, change));
+                replica.role()
+                        .isrChange(cluster.image().brokers(), config.replicaLagMaxMs())
+                        .ifPresent(change -> changes.put(replica, change));
             }
         }
         if (changes.isEmpty()) {
@@ -241,55 +287,77 @@ public final class ReplicationLoop implements AutoCloseable {
             if (failure == null) {
                 changes.forEach((replica, change) -> replica.role().onIsrChangeDecided(change));
                 Replica first = changes.keySet().iterator().next();
-                LOG.info("Proposed new ISRs for {} partitions; that of {} is now {}", changes.size(), first, first.role().image().isr());
+                LOG.info(
+                        "Proposed new ISRs for {} partitions; that of {} is now {}",
+                        changes.size(),
+                        first,
+                        first.role().image().isr());
             }
         });
     }
 
     private void propose(ReplicationChange change, BiConsumer<ClusterImage, Throwable> then) {
-        cluster.changeReplication(change).whenComplete((image, failure) -> schedule(() -> {
-            if (failure != null) {
-                LOG.warn("A {} record was not applied and will be retried: {}", change.getClass().getSimpleName(), Causes.of(failure).getMessage());
-            }
-            then.accept(image, failure);
-        }, failure == null ? 0 : TICK_MS));
+        cluster.changeReplication(change)
+                .whenComplete((image, failure) -> schedule(
+                        () -> {
+                            if (failure != null) {
+                                LOG.warn(
+                                        "A {} record was not applied and will be retried: {}",
+                                        change.getClass().getSimpleName(),
+                                        Causes.of(failure).getMessage());
+                            }
+                            then.accept(image, failure);
+                        },
+                        failure == null ? 0 : TICK_MS));
     }
 
     /** Controlled shutdown: moves this node's leaderships, then that of the quorum. Blocks for a bounded time. */
     public void handOver() {
         CompletableFuture<Object> fenced = new CompletableFuture<>();
-        schedule(() -> {
-            leaving = true;
-fetchers.follow(List.of());
-            if (!config.controlledShutdown() || cluster.applied().brokers().singleNode()) {
-                fenced.complete(null);
-                return;
-            }
-            cluster.changeReplication(new BrokerFenced(cluster.nodeId(), brokerEpoch))
-                    .thenCompose(image -> cluster.resign())
-                    .whenComplete((done, failure) -> fenced.complete(failure));
-        }, 0);
+        schedule(
+                () -> {
+                    leaving = true;
+                    fetchers.follow(List.of());
+                    if (!config.controlledShutdown()
+                            || cluster.applied().brokers().singleNode()) {
+                        fenced.complete(null);
+                        return;
+                    }
+                    cluster.changeReplication(new BrokerFenced(cluster.nodeId(), brokerEpoch))
+                            .thenCompose(image -> cluster.resign())
+                            .whenComplete((done, failure) -> fenced.complete(failure));
+                },
+                0);
         long startMs = nowMs.getAsLong();
         while (true) {
             try {
                 if (fenced.get(TICK_MS, TimeUnit.MILLISECONDS) instanceof Throwable failure) {
-                    LOG.warn("The controlled shutdown is incomplete: {}", Causes.of(failure).getMessage());
+                    LOG.warn(
+                            "The controlled shutdown is incomplete: {}",
+                            Causes.of(failure).getMessage());
                 }
                 return;
             } catch (ExecutionException | TimeoutException e) {
                 if (nowMs.getAsLong() - startMs > (cluster.quorum().leaderId() < 0 ? NO_QUORUM_MS : HAND_OVER_MS)) {
-                    LOG.warn("Shutting down without handing over leaderships, because the quorum does not respond"); return; } } catch (InterruptedException e) {
-Thread.currentThread().interrupt();
-return;
-} } }
+                    LOG.warn("Shutting down without handing over leaderships, because the quorum does not respond");
+                    return;
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return;
+            }
+        }
+    }
 
     @Override
     public void close() {
-thread.shutdownNow();
-try {
-if (thread.awaitTermination(HAND_OVER_MS, TimeUnit.MILLISECONDS) && fetchers != null) { fetchers.follow(List.of()); }
-} catch (InterruptedException e) {
-Thread.currentThread().interrupt();
-}
+        thread.shutdownNow();
+        try {
+            if (thread.awaitTermination(HAND_OVER_MS, TimeUnit.MILLISECONDS) && fetchers != null) {
+                fetchers.follow(List.of());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 }

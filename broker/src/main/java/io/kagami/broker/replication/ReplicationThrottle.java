@@ -39,7 +39,9 @@ public final class ReplicationThrottle {
         TopicImage topic = image.get().topics().get(replica.topic());
         String listed = topic == null ? "" : topic.configs().getOrDefault(replicasKey, "");
         String own = replica.partition() + ":" + self;
-        return Arrays.stream(listed.split(",")).map(String::trim).anyMatch(entry -> entry.equals("*") || entry.equals(own));
+        return Arrays.stream(listed.split(","))
+                .map(String::trim)
+                .anyMatch(entry -> entry.equals("*") || entry.equals(own));
     }
 
     /** How long throttled replicas must wait before they transfer more; 0 if they need not. */

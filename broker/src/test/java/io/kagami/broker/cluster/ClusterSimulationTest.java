@@ -52,6 +52,7 @@ class ClusterSimulationTest {
         "POWER_LOSS_COUNTS_AS_CLEAN, committed"
     })
     void aPlantedFaultIsDetected(Fault planted, String finding) {
-        assertThatThrownBy(() -> LongStream.rangeClosed(1, SEEDS).forEach(seed -> run(seed, planted))).hasMessageContaining(finding);
+        assertThatThrownBy(() -> LongStream.rangeClosed(1, SEEDS).forEach(seed -> run(seed, planted)))
+                .hasMessageContaining(finding);
     }
 }

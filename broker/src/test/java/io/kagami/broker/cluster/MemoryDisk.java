@@ -20,7 +20,8 @@ final class MemoryDisk implements Disk {
     @Override
     public byte[] read(String name) {
         List<byte[]> writes = files.get(name);
-        ByteBuffer all = ByteBuffer.allocate(writes.stream().mapToInt(bytes -> bytes.length).sum());
+        ByteBuffer all = ByteBuffer.allocate(
+                writes.stream().mapToInt(bytes -> bytes.length).sum());
         writes.forEach(all::put);
         return all.array();
     }

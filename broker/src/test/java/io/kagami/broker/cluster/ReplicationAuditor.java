@@ -33,11 +33,18 @@ final class ReplicationAuditor {
 
     void check(ClusterState image) {
         byte[] bytes = ClusterSnapshot.encode(image);
-        require(Arrays.equals(images.computeIfAbsent(image.index(), index -> bytes), bytes), "Two images have the index " + image.index());
+        require(
+                Arrays.equals(images.computeIfAbsent(image.index(), index -> bytes), bytes),
+                "Two images have the index " + image.index());
         image.topics().values().forEach(topic -> topic.partitionImages().forEach(partition -> {
             assertThat(partition.replicas()).containsAll(partition.isr());
-            require(partition.isr().stream().allMatch(image.brokers()::isActive), "A fenced broker is in the ISR: " + partition);
-            require(partition.leader() == PartitionImage.NO_LEADER ? partition.isr().isEmpty() : partition.isr().contains(partition.leader()),
+            require(
+                    partition.isr().stream().allMatch(image.brokers()::isActive),
+                    "A fenced broker is in the ISR: " + partition);
+            require(
+                    partition.leader() == PartitionImage.NO_LEADER
+                            ? partition.isr().isEmpty()
+                            : partition.isr().contains(partition.leader()),
                     "The leader and the ISR disagree: " + partition);
         }));
     }
@@ -51,25 +58,34 @@ final class ReplicationAuditor {
             throw new AssertionError("The high watermark " + high + " of broker " + broker + " is too high");
         }
         for (int offset = history.size(); offset < high; offset++) {
-            require(Integer.bitCount(copies.get(log.get(offset))) >= SimCluster.MIN_ISR, "A record was committed with too few copies");
+            require(
+                    Integer.bitCount(copies.get(log.get(offset))) >= SimCluster.MIN_ISR,
+                    "A record was committed with too few copies");
             history.add(new Committed(log.get(offset), replica.image.leaderEpoch()));
         }
-        // Batches are unique, so the logs that agree on one agree on all before it, which the final comparison confirms.
+        // Batches are unique, so the logs that agree on one agree on all before it, which the final comparison
+        // confirms.
         if (high > 0 && !log.get(high - 1).equals(history.get(high - 1).batch())) {
-            throw new AssertionError("Broker " + broker + " shows a record at offset " + (high - 1) + " that is not the committed one");
+            throw new AssertionError(
+                    "Broker " + broker + " shows a record at offset " + (high - 1) + " that is not the committed one");
         }
         int owed = leads ? history.size() : 0;
         while (owed > 0 && history.get(owed - 1).epoch() > replica.image.leaderEpoch()) {
             owed--;
         }
-        if (owed > log.size() || (owed > 0 && !log.get(owed - 1).equals(history.get(owed - 1).batch()))) {
-            throw new AssertionError("The leader " + broker + " lacks the committed offset " + (owed - 1) + ": " + replica.image);
+        if (owed > log.size()
+                || (owed > 0 && !log.get(owed - 1).equals(history.get(owed - 1).batch()))) {
+            throw new AssertionError(
+                    "The leader " + broker + " lacks the committed offset " + (owed - 1) + ": " + replica.image);
         }
     }
 
     void requireComplete(int broker, SimReplica replica) {
-        require(replica.log.batches.equals(committed.get(replica.id).stream().map(Committed::batch).toList()), "The log of broker " + broker + " differs from the committed records");
-}
+        require(
+                replica.log.batches.equals(
+                        committed.get(replica.id).stream().map(Committed::batch).toList()),
+                "The log of broker " + broker + " differs from the committed records");
+    }
 
     private static void require(boolean holds, String otherwise) {
         if (!holds) {

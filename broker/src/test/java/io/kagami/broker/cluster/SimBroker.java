@@ -71,7 +71,8 @@ final class SimBroker {
         this.storage = storage;
         this.proposals = new Proposals(world.random.nextLong());
         this.machine = new ClusterMachine(proposals, unpublished::add);
-        RaftConfig config = RaftConfig.founding(new Node(id, new UUID(1, id), Integer.toString(id)), SimCluster.VOTERS).withLimits(LIMITS);
+        RaftConfig config = RaftConfig.founding(new Node(id, new UUID(1, id), Integer.toString(id)), SimCluster.VOTERS)
+                .withLimits(LIMITS);
         this.raft = new Replica(
                 config,
                 new FileRaftStore(storage.metadata),
@@ -88,7 +89,8 @@ final class SimBroker {
     }
 
     private void register() {
-        Registration node = new Registration(id, new Uuid(1, id), true, Map.of(), null, SimCluster.MIN_ISR, false, Registration.VERSION);
+        Registration node = new Registration(
+                id, new Uuid(1, id), true, Map.of(), null, SimCluster.MIN_ISR, false, Registration.VERSION);
         propose(new BrokerRegistered(node, storage.cleanEpoch), image -> {
             if (image == null) {
                 register();
@@ -97,16 +99,20 @@ final class SimBroker {
             epoch = image.brokers().epoch(id);
             List<PartitionId> found = List.copyOf(storage.logs.keySet());
             machine.prepare((before, after) -> follow(after));
-            replicas.values().stream().filter(replica -> !found.contains(replica.id)).forEach(replica -> replica.unreported = Failure.LOST);
+            replicas.values().stream()
+                    .filter(replica -> !found.contains(replica.id))
+                    .forEach(replica -> replica.unreported = Failure.LOST);
         });
     }
 
     /** The consumer gets null if the record was refused or its outcome is unknown. */
     void propose(ClusterRecord record, Consumer<ClusterImage> then) {
-        world.watch(proposals.propose(raft::propose, record, (before, after) -> after).handle((image, failure) -> {
-            then.accept(image);
-            return null;
-        }));
+        world.watch(proposals
+                .propose(raft::propose, record, (before, after) -> after)
+                .handle((image, failure) -> {
+                    then.accept(image);
+                    return null;
+                }));
     }
 
     ClusterImage image() {
@@ -118,7 +124,10 @@ final class SimBroker {
             for (int i = 0; i < topic.partitions(); i++) {
                 PartitionId partition = new PartitionId(topic.id(), i);
                 if (topic.partition(i).replicas().contains(id)) {
-                    replicas.computeIfAbsent(partition, key -> new SimReplica(world, this, key, storage.logs.computeIfAbsent(key, any -> new SimLog())))
+                    replicas.computeIfAbsent(
+                                    partition,
+                                    key -> new SimReplica(
+                                            world, this, key, storage.logs.computeIfAbsent(key, any -> new SimLog())))
                             .follow(topic.partition(i), image.policy(topic).minIsr(topic.partition(i)));
                 } else {
                     replicas.remove(partition);
@@ -187,17 +196,22 @@ final class SimBroker {
         if (reporting || leaving) {
             return;
         }
-        BrokerReports.next(image(), self, replicas.values().stream().map(SimReplica::describe).toList()).ifPresent(change -> {
-            reporting = true;
-            propose(change, image -> {
-                reporting = false;
-                if (image != null && change instanceof ReplicasFailed failed) {
-                    replicas.values().stream()
-                            .filter(replica -> failed.partitions().contains(replica.id) && replica.unreported == failed.failure())
-                            .forEach(replica -> replica.unreported = null);
-                }
-            });
-        });
+        BrokerReports.next(
+                        image(),
+                        self,
+                        replicas.values().stream().map(SimReplica::describe).toList())
+                .ifPresent(change -> {
+                    reporting = true;
+                    propose(change, image -> {
+                        reporting = false;
+                        if (image != null && change instanceof ReplicasFailed failed) {
+                            replicas.values().stream()
+                                    .filter(replica -> failed.partitions().contains(replica.id)
+                                            && replica.unreported == failed.failure())
+                                    .forEach(replica -> replica.unreported = null);
+                        }
+                    });
+                });
     }
 
     private void changeIsrs() {
@@ -205,9 +219,9 @@ final class SimBroker {
             return;
         }
         Map<SimReplica, IsrChange> changes = new LinkedHashMap<>();
-        replicas.values().stream()
-                .filter(replica -> !replica.offline)
-                .forEach(replica -> replica.state.isrChange(image().brokers(), world.nowMs, LAG_MAX_MS).ifPresent(change -> changes.put(replica, change)));
+        replicas.values().stream().filter(replica -> !replica.offline).forEach(replica -> replica.state
+                .isrChange(image().brokers(), world.nowMs, LAG_MAX_MS)
+                .ifPresent(change -> changes.put(replica, change)));
         if (!changes.isEmpty()) {
             changingIsrs = true;
             propose(new IsrsChanged(id, epoch, List.copyOf(changes.values())), image -> {

@@ -1,8 +1,5 @@
 package io.kagami.broker.cluster;
 
-import java.util.Objects;
-import java.util.Arrays;
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.cluster.SimBroker.Storage;
@@ -16,16 +13,19 @@ import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
 import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
 import io.kagami.broker.core.cluster.ReplicationChange.Reassignment;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -56,7 +56,8 @@ final class SimCluster {
     long nowMs;
     boolean producing = true;
 
-    private final PriorityQueue<Event> events = new PriorityQueue<>(Comparator.comparingLong(Event::atMs).thenComparingLong(Event::order));
+    private final PriorityQueue<Event> events =
+            new PriorityQueue<>(Comparator.comparingLong(Event::atMs).thenComparingLong(Event::order));
     private final Storage[] storage;
     private final SimBroker[] running;
     private final long[][] cutUntilMs;
@@ -66,8 +67,6 @@ final class SimCluster {
     private Throwable callbackFailure;
     /** The node that has lost data; -1 once all ISRs have been complete since. */
     private int damaged = -1;
-
-    
 
     /** @param planted null for none */
     SimCluster(long seed, Fault planted) {
@@ -82,7 +81,14 @@ final class SimCluster {
     void run() {
         IntStream.range(0, running.length).forEach(this::start);
         await("All brokers become active", () -> image().brokers().active().size() == running.length);
-        propose(new TopicCreated("t", TOPIC, List.of(0, 0), Map.of(), null, Uuid.ZERO_UUID, ReplicaPlacement.place(image().brokers(), 2, 3, random.nextInt())));
+        propose(new TopicCreated(
+                "t",
+                TOPIC,
+                List.of(0, 0),
+                Map.of(),
+                null,
+                Uuid.ZERO_UUID,
+                ReplicaPlacement.place(image().brokers(), 2, 3, random.nextInt())));
         await("Records are committed", () -> PARTITIONS.stream().allMatch(id -> auditor.committedCount(id) > 0));
         faulty = true;
         lossPercent = random.nextInt(3) * random.nextInt(8);
@@ -98,10 +104,16 @@ final class SimCluster {
         faulty = false;
         advance(15_000);
         int before = auditor.committedCount(PARTITIONS.get(0));
-        await("The ISRs fill and writes resume", () -> fullyReplicated() && auditor.committedCount(PARTITIONS.get(0)) > before);
+        await(
+                "The ISRs fill and writes resume",
+                () -> fullyReplicated() && auditor.committedCount(PARTITIONS.get(0)) > before);
         producing = false;
-        await("The replicas converge", () -> fullyReplicated() && replicas().allMatch(replica -> replica.state.watermarks().high() == replica.log.endOffset()
-                && replica.log.endOffset() == auditor.committedCount(replica.id)));
+        await(
+                "The replicas converge",
+                () -> fullyReplicated()
+                        && replicas()
+                                .allMatch(replica -> replica.state.watermarks().high() == replica.log.endOffset()
+                                        && replica.log.endOffset() == auditor.committedCount(replica.id)));
         assertThat(replicas()).hasSize(3 * PARTITIONS.size());
         for (SimBroker broker : running) {
             broker.replicas.values().forEach(replica -> auditor.requireComplete(broker.id, replica));
@@ -126,18 +138,22 @@ final class SimCluster {
             case 3 -> broker.pausedUntilMs = untilMs;
             case 4 -> broker.imageLagsUntilMs = untilMs;
             case 5 -> cutUntilMs[id][random.nextInt(running.length)] = untilMs;
-            case 6 -> IntStream.range(0, running.length).forEach(other -> {
-                cutUntilMs[id][other] = untilMs;
-                cutUntilMs[other][id] = untilMs;
-            });
+            case 6 ->
+                IntStream.range(0, running.length).forEach(other -> {
+                    cutUntilMs[id][other] = untilMs;
+                    cutUntilMs[other][id] = untilMs;
+                });
             case 7 -> propose(new LeadersElected(false, PARTITIONS));
-            case 8 -> propose(new PartitionsReassigned(List.of(new Reassignment(partition, random.nextInt(4) == 0 ? List.of() : threeBrokers()))));
+            case 8 ->
+                propose(new PartitionsReassigned(
+                        List.of(new Reassignment(partition, random.nextInt(4) == 0 ? List.of() : threeBrokers()))));
             default -> destroyData(broker, partition);
         }
     }
 
     private List<Integer> threeBrokers() {
-        List<Integer> ids = new ArrayList<>(IntStream.range(0, running.length).boxed().toList());
+        List<Integer> ids =
+                new ArrayList<>(IntStream.range(0, running.length).boxed().toList());
         Collections.shuffle(ids, random);
         return List.copyOf(ids.subList(0, 3));
     }
@@ -158,7 +174,10 @@ final class SimCluster {
         if (kind == 1) {
             disk.logs.clear();
         }
-        PARTITIONS.stream().filter(disk.logs::containsKey).map(disk.logs::get).forEach(log -> log.truncateTo(Math.max(0, log.endOffset() - random.nextInt(20))));
+        PARTITIONS.stream()
+                .filter(disk.logs::containsKey)
+                .map(disk.logs::get)
+                .forEach(log -> log.truncateTo(Math.max(0, log.endOffset() - random.nextInt(20))));
         if (planted == Fault.POWER_LOSS_COUNTS_AS_CLEAN) {
             disk.cleanEpoch = broker.epoch;
         }
@@ -176,11 +195,14 @@ final class SimCluster {
             }
         }
         return replicas().noneMatch(replica -> replica.offline || replica.unreported != null)
-                && PARTITIONS.stream().map(id -> image().partition(id).orElseThrow()).allMatch(SimCluster::inSync);
+                && PARTITIONS.stream()
+                        .map(id -> image().partition(id).orElseThrow())
+                        .allMatch(SimCluster::inSync);
     }
 
     private static boolean inSync(PartitionImage partition) {
-        return !partition.reassigning() && partition.isr().size() == partition.replicas().size();
+        return !partition.reassigning()
+                && partition.isr().size() == partition.replicas().size();
     }
 
     /** That of the first node that runs. */
@@ -239,7 +261,9 @@ final class SimCluster {
 
     private void await(String what, BooleanSupplier condition) {
         for (long endMs = nowMs + 120_000; !condition.getAsBoolean(); advance(TICK_MS)) {
-            assertThat(nowMs).as(() -> what + ": " + image().brokers() + " " + image().topics()).isLessThan(endMs);
+            assertThat(nowMs)
+                    .as(() -> what + ": " + image().brokers() + " " + image().topics())
+                    .isLessThan(endMs);
         }
     }
 

@@ -16,7 +16,8 @@ final class SimLog implements LogView {
     final List<Batch> batches = new ArrayList<>();
 
     void truncateTo(long endOffset) {
-        batches.subList((int) Math.min(endOffset, batches.size()), batches.size()).clear();
+        batches.subList((int) Math.min(endOffset, batches.size()), batches.size())
+                .clear();
     }
 
     @Override

@@ -47,7 +47,9 @@ final class SimReplica {
     }
 
     LocalReplica describe() {
-        return offline ? new LocalReplica(id, null, null) : new LocalReplica(id, new LogEnd(log.lastEpoch(), log.endOffset()), unreported);
+        return offline
+                ? new LocalReplica(id, null, null)
+                : new LocalReplica(id, new LogEnd(log.lastEpoch(), log.endOffset()), unreported);
     }
 
     /** A leader takes a write, as with acks=1, and a follower fetches. */
@@ -109,12 +111,18 @@ final class SimReplica {
         if (response == null || fetch.leaderEpoch() != image.leaderEpoch()) {
             return;
         }
-        if (world.planted == Fault.ACKNOWLEDGE_BEFORE_APPEND && !response.batches().isEmpty()) {
-            fetch(fetch.offset() + response.batches().size(), response.batches().get(response.batches().size() - 1).epoch());
+        if (world.planted == Fault.ACKNOWLEDGE_BEFORE_APPEND
+                && !response.batches().isEmpty()) {
+            fetch(
+                    fetch.offset() + response.batches().size(),
+                    response.batches().get(response.batches().size() - 1).epoch());
         }
         // The append waits for the partition's loop.
         broker.later(world.random.nextInt(20), () -> {
-            if (offline || broker.replicas.get(id) != this || fetch.leaderEpoch() != image.leaderEpoch() || fetch.offset() != log.endOffset()) {
+            if (offline
+                    || broker.replicas.get(id) != this
+                    || fetch.leaderEpoch() != image.leaderEpoch()
+                    || fetch.offset() != log.endOffset()) {
                 return;
             }
             if (response.diverging() != null) {

@@ -47,12 +47,16 @@ class ClusterMetersTest {
     private void join(int id) {
         change(new ReplicationChange.BrokerRegistered(
                 new Registration(id, Uuid.randomUuid(), true, Map.of(), null, 2, false, Registration.VERSION), -1));
-        change(new ReplicationChange.BrokerUnfenced(id, cluster.image().brokers().epoch(id)));
+        change(new ReplicationChange.BrokerUnfenced(
+                id, cluster.image().brokers().epoch(id)));
     }
 
     private Uuid create(String topic, int partitions, Integer... replicas) {
         return cluster.createTopic(
-                        topic, partitions, Map.of(), Placement.manual(Collections.nCopies(partitions, List.of(replicas))))
+                        topic,
+                        partitions,
+                        Map.of(),
+                        Placement.manual(Collections.nCopies(partitions, List.of(replicas))))
                 .toCompletableFuture()
                 .join()
                 .topics()
@@ -62,9 +66,8 @@ class ClusterMetersTest {
 
     private Map<String, Integer> gauges() {
         Map<String, Integer> values = new HashMap<>();
-        registry.forEachMeter(meter -> values.put(
-                meter.getId().getName().replace("kagami.", ""),
-                (int) meter.measure().iterator().next().getValue()));
+        registry.forEachMeter(meter -> values.put(meter.getId().getName().replace("kagami.", ""), (int)
+                meter.measure().iterator().next().getValue()));
         return values;
     }
 

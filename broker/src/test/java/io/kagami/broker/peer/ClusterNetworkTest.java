@@ -5,20 +5,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.apache.kafka.common.message.FetchRequestData;
-import java.util.Base64;
-import java.security.interfaces.RSAPublicKey;
-import java.security.Signature;
-import java.security.KeyPairGenerator;
-import java.security.KeyPair;
-import java.security.GeneralSecurityException;
-import java.nio.file.Files;
-import io.micrometer.core.instrument.Counter;
-import io.kagami.protocol.security.ScramCredentials;
-import io.kagami.broker.core.cluster.QuotaEntity;
-import io.kagami.broker.core.cluster.ClusterRecord.QuotasChanged;
-import io.kagami.broker.core.cluster.ClusterRecord.CredentialsChanged;
 import io.kagami.broker.ConfigFault;
+import io.kagami.broker.core.cluster.ClusterRecord.CredentialsChanged;
+import io.kagami.broker.core.cluster.ClusterRecord.QuotasChanged;
+import io.kagami.broker.core.cluster.QuotaEntity;
 import io.kagami.broker.net.ConnectionLimits;
 import io.kagami.broker.peer.ControllerChannel.Kind;
 import io.kagami.protocol.Transports;
@@ -26,13 +16,22 @@ import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.HostPort;
 import io.kagami.protocol.client.NettyConnection;
+import io.kagami.protocol.security.ScramCredentials;
+import io.micrometer.core.instrument.Counter;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.Signature;
+import java.security.interfaces.RSAPublicKey;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -43,6 +42,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData;
+import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.awaitility.Awaitility;
@@ -70,8 +70,8 @@ class ClusterNetworkTest {
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
                 "-keystore",
                 dir.resolve("node.p12").toString()));
-        command.addAll(List.of(
-                "-genkeypair -keyalg EC -storepass secret -dname CN=node -ext san=ip:127.0.0.1".split(" ")));
+        command.addAll(
+                List.of("-genkeypair -keyalg EC -storepass secret -dname CN=node -ext san=ip:127.0.0.1".split(" ")));
         assertThat(new ProcessBuilder(command).start().waitFor()).isZero();
     }
 

@@ -3,14 +3,13 @@ package io.kagami.broker.peer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.broker.quota.ClientQuotas;
-import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.api.ApiVersionsHandler;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.auth.BrokerSecurity;
 import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.config.PeerConfig;
+import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
@@ -21,6 +20,7 @@ import io.kagami.broker.net.Session;
 import io.kagami.broker.net.SocketOptions;
 import io.kagami.broker.net.SocketServer;
 import io.kagami.broker.peer.ControllerChannel.Kind;
+import io.kagami.broker.quota.ClientQuotas;
 import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.Messages;
 import io.kagami.protocol.PrivateApi;
@@ -67,10 +67,10 @@ final class TestNode implements AutoCloseable {
                         "controller.listener.names=CONTROLLER",
                         String.join("\n", settings)),
                 "server");
-        security = new BrokerSecurity(
-                config, () -> state.security(), InstantSource.system(), meters);
+        security = new BrokerSecurity(config, () -> state.security(), InstantSource.system(), meters);
         try {
-            network = ClusterNetwork.start(PeerConfig.of(config), security::openController, clusterId::get, () -> state.brokers());
+            network = ClusterNetwork.start(
+                    PeerConfig.of(config), security::openController, clusterId::get, () -> state.brokers());
         } catch (IOException | RuntimeException e) {
             security.close();
             throw e;

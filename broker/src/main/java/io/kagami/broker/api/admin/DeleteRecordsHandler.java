@@ -1,11 +1,11 @@
 package io.kagami.broker.api.admin;
 
-import io.kagami.broker.partition.Replica;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.partition.Replica;
 import io.kagami.log.StorageFault;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Request;
@@ -47,7 +47,7 @@ public final class DeleteRecordsHandler implements Handler {
     public CompletionStage<ApiMessage> handle(Request request, Session session) {
         Map<String, Map<Integer, Long>> asked = new LinkedHashMap<>();
         DeleteRecordsRequestData body = (DeleteRecordsRequestData) request.body();
-for (DeleteRecordsTopic topic : body.topics()) {
+        for (DeleteRecordsTopic topic : body.topics()) {
             for (DeleteRecordsPartition partition : topic.partitions()) {
                 asked.computeIfAbsent(topic.name(), name -> new LinkedHashMap<>())
                         .put(partition.partitionIndex(), partition.offset());
@@ -73,7 +73,9 @@ for (DeleteRecordsTopic topic : body.topics()) {
     private CompletableFuture<?> delete(String topic, long offset, int timeoutMs, DeleteRecordsPartitionResult answer) {
         Optional<Partition> found = partitions.get(topic, answer.partitionIndex());
         if (found.isEmpty() || OwnTopics.contains(topic)) {
-            Errors error = found.isEmpty() ? partitions.absence(topic, answer.partitionIndex()) : Errors.INVALID_TOPIC_EXCEPTION;
+            Errors error = found.isEmpty()
+                    ? partitions.absence(topic, answer.partitionIndex())
+                    : Errors.INVALID_TOPIC_EXCEPTION;
             answer.setErrorCode(error.code());
             return CompletableFuture.completedFuture(null);
         }

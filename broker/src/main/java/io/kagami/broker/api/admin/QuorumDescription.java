@@ -53,7 +53,8 @@ final class QuorumDescription {
     }
 
     /** The controller listeners of the voters. A single node that has none is described by the client's listener. */
-    static NodeCollection nodes(Quorum quorum, String controllerListener, String clientListener, Supplier<HostPort> own) {
+    static NodeCollection nodes(
+            Quorum quorum, String controllerListener, String clientListener, Supplier<HostPort> own) {
         NodeCollection nodes = new NodeCollection();
         for (Quorum.Peer voter : quorum.voters()) {
             String address = voter.node().address();

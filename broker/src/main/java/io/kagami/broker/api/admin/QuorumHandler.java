@@ -83,7 +83,8 @@ public final class QuorumHandler {
         if (body.endpointType() != QuorumDescription.CONTROLLER_ENDPOINTS) {
             return new DescribeClusterResponseData()
                     .setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
-                    .setErrorMessage("This is a controller listener. Use bootstrap.controllers, or a broker's listener.");
+                    .setErrorMessage(
+                            "This is a controller listener. Use bootstrap.controllers, or a broker's listener.");
         }
         return QuorumDescription.controllers(cluster.quorum())
                 .setClusterId(cluster.image().clusterId());
@@ -111,7 +112,10 @@ public final class QuorumHandler {
                 if (topic.topicName().equals(Topic.CLUSTER_METADATA_TOPIC_NAME) && partition.partitionIndex() == 0) {
                     row.partitions().add(QuorumDescription.partition(quorum, clock.millis()));
                     response.setNodes(QuorumDescription.nodes(
-                            quorum, controllerListener, session.listener(), () -> advertised.apply(session.listener())));
+                            quorum,
+                            controllerListener,
+                            session.listener(),
+                            () -> advertised.apply(session.listener())));
                 } else {
                     row.partitions()
                             .add(new PartitionData()
@@ -194,7 +198,9 @@ public final class QuorumHandler {
 
     /** During an election, a barrier waits for the new leader; whether it succeeded shows in the quorum afterwards. */
     private CompletionStage<ApiMessage> onLeader(
-            ApiMessage body, Function<Quorum, CompletionStage<ApiMessage>> local, Function<Refusal, ApiMessage> refused) {
+            ApiMessage body,
+            Function<Quorum, CompletionStage<ApiMessage>> local,
+            Function<Refusal, ApiMessage> refused) {
         Quorum quorum = cluster.quorum();
         return hasLeader(quorum)
                 ? route(quorum, body, local, refused)
@@ -218,18 +224,20 @@ public final class QuorumHandler {
             return local.apply(quorum);
         }
         if (!quorum.problem().isEmpty()) {
-            return refuse(Errors.BROKER_NOT_AVAILABLE, quorum.problem())
-                    .thenApply(refused);
+            return refuse(Errors.BROKER_NOT_AVAILABLE, quorum.problem()).thenApply(refused);
         }
         if (!hasLeader(quorum)) {
             return refuse(Errors.NOT_CONTROLLER, "The metadata quorum is electing a leader. Retry the request.")
                     .thenApply(refused);
         }
-        if (cluster.image().brokers().node(leader).isPresent() && !cluster.image().brokers().isBroker(leader)) {
+        if (cluster.image().brokers().node(leader).isPresent()
+                && !cluster.image().brokers().isBroker(leader)) {
             return refuse(
                             Errors.BROKER_NOT_AVAILABLE,
-                            "Node " + leader + " leads the metadata quorum and has no broker role. Send this request to its"
-                                    + " controller listener, with --bootstrap-controller " + quorum.leaderAddress() + ".")
+                            "Node " + leader
+                                    + " leads the metadata quorum and has no broker role. Send this request to its"
+                                    + " controller listener, with --bootstrap-controller " + quorum.leaderAddress()
+                                    + ".")
                     .thenApply(refused);
         }
         return peers.request(leader, body)

@@ -1,7 +1,5 @@
 package io.kagami.broker.api.fetch;
 
-import io.kagami.broker.replication.ReplicationThrottle;
-import io.kagami.broker.partition.Replica;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.fetch.FetchReader.Found;
 import io.kagami.broker.api.fetch.FetchSessions.Turn;
@@ -12,6 +10,8 @@ import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.partition.Replica;
+import io.kagami.broker.replication.ReplicationThrottle;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.codec.SliceRecords;
@@ -62,7 +62,7 @@ public final class FetchHandler implements Handler {
 
     private final FetchReader reader;
     private final ReplicationThrottle throttle;
-private final FetchSessions sessions;
+    private final FetchSessions sessions;
     private final Timer timer;
     private final int bytesMax;
     private final Function<String, Here> here;
@@ -86,7 +86,14 @@ private final FetchSessions sessions;
         this(partitions, timer, bytesMax, sessionSlots, here, clock, ReplicationThrottle.NONE);
     }
 
-    public FetchHandler(Partitions partitions, Timer timer, int bytesMax, int sessionSlots, Function<String, Here> here, InstantSource clock, ReplicationThrottle throttle) {
+    public FetchHandler(
+            Partitions partitions,
+            Timer timer,
+            int bytesMax,
+            int sessionSlots,
+            Function<String, Here> here,
+            InstantSource clock,
+            ReplicationThrottle throttle) {
         this.throttle = throttle;
         this.reader = new FetchReader(partitions);
         this.sessions = new FetchSessions(sessionSlots, clock, new Random());
@@ -107,10 +114,15 @@ private final FetchSessions sessions;
                 request.version() >= REPLICA_STATE_FROM ? body.replicaState().replicaId() : body.replicaId();
         if (replica >= 0 && !session.access().checkOnCluster(AclOperation.CLUSTER_ACTION)) {
             Map<Wanted, PartitionData> denied = new LinkedHashMap<>();
-            turn.partitions().forEach(wanted -> denied.put(wanted, FetchReader.denied(wanted).data()));
+            turn.partitions()
+                    .forEach(wanted ->
+                            denied.put(wanted, FetchReader.denied(wanted).data()));
             return CompletableFuture.completedFuture(turn.answer(denied));
         }
-        FollowerReader follower = replica < 0 ? null : new FollowerReader(reader, throttle, replica, body.replicaState().replicaEpoch(), session.isBroker());
+        FollowerReader follower = replica < 0
+                ? null
+                : new FollowerReader(
+                        reader, throttle, replica, body.replicaState().replicaEpoch(), session.isBroker());
         Waiting waiting = new Waiting(request.version(), body, turn, session, follower);
         waiting.look();
         return waiting.answer;
@@ -142,7 +154,9 @@ private final FetchSessions sessions;
      */
     private static boolean hintLeader(Found found, Here address) {
         short error = found.data().errorCode();
-        if (found.partition() == null || found.partition().tenure() == Partition.NOT_LEADER || (error != Errors.FENCED_LEADER_EPOCH.code() && error != Errors.NOT_LEADER_OR_FOLLOWER.code())) {
+        if (found.partition() == null
+                || found.partition().tenure() == Partition.NOT_LEADER
+                || (error != Errors.FENCED_LEADER_EPOCH.code() && error != Errors.NOT_LEADER_OR_FOLLOWER.code())) {
             return false;
         }
         found.data()
@@ -158,9 +172,9 @@ private final FetchSessions sessions;
         private final Turn turn;
         private final Session session;
         /** Null for a consumer. */
-private final FollowerReader follower;
+        private final FollowerReader follower;
 
-private final boolean committed;
+        private final boolean committed;
         private final int limit;
         private final int bytesMin;
         private final long deadlineMs;
@@ -168,8 +182,8 @@ private final boolean committed;
         private volatile Round round;
 
         Waiting(short version, FetchRequestData body, Turn turn, Session session, FollowerReader follower) {
-this.follower = follower;
-this.version = version;
+            this.follower = follower;
+            this.version = version;
             this.turn = turn;
             this.session = session;
             this.committed = body.isolationLevel() == READ_COMMITTED;
@@ -186,7 +200,9 @@ this.version = version;
             boolean enough = turn.partitions().isEmpty();
             for (Wanted wanted : turn.partitions()) {
                 int left = (int) Math.max(0, Math.min(wanted.bytesMax(), limit - bytes));
-                Found each = follower == null ? reader.read(wanted, readable, committed, left, bytes == 0) : follower.read(wanted, round == null, left, bytes == 0);
+                Found each = follower == null
+                        ? reader.read(wanted, readable, committed, left, bytes == 0)
+                        : follower.read(wanted, round == null, left, bytes == 0);
                 found.add(each);
                 bytes += each.bytes();
                 enough |= each.atOnce();
@@ -224,7 +240,9 @@ this.version = version;
             FetchResponseData.NodeEndpointCollection endpoints = new FetchResponseData.NodeEndpointCollection();
             for (int i = 0; i < found.size(); i++) {
                 Found each = found.get(i);
-                if (version >= LEADER_HINT_FROM && hintLeader(each, here.apply(session.listener())) && follower == null) {
+                if (version >= LEADER_HINT_FROM
+                        && hintLeader(each, here.apply(session.listener()))
+                        && follower == null) {
                     nameLeader(endpoints);
                 }
                 data.put(turn.partitions().get(i), each.data());
@@ -255,7 +273,10 @@ this.version = version;
                 timeout = timer.newTimeout(ignored -> wake(), ms, TimeUnit.MILLISECONDS);
                 for (Found each : found) {
                     Partition partition = each.partition();
-                    cancels.add(follower != null && partition instanceof Replica replica ? replica.onAppend(each.end(), this::wake) : partition.onChange(each.end(), this::wake));
+                    cancels.add(
+                            follower != null && partition instanceof Replica replica
+                                    ? replica.onAppend(each.end(), this::wake)
+                                    : partition.onChange(each.end(), this::wake));
                 }
             }
 

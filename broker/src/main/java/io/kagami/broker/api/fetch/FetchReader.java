@@ -1,9 +1,9 @@
 package io.kagami.broker.api.fetch;
 
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.broker.api.fetch.FetchSessions.Named;
 import io.kagami.broker.api.fetch.FetchSessions.Wanted;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.log.AbortedTxn;
@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
@@ -72,7 +71,9 @@ final class FetchReader {
         // The topic is checked before the partition, so that a denied client cannot tell whether either exists.
         String topic = key.topic() != null
                 ? key.topic()
-                : found.map(Partition::topic).or(() -> partitions.image().topic(key.topicId()).map(TopicImage::name)).orElse(null);
+                : found.map(Partition::topic)
+                        .or(() -> partitions.image().topic(key.topicId()).map(TopicImage::name))
+                        .orElse(null);
         if (topic != null && !readable.test(topic)) {
             return denied(wanted);
         }
@@ -117,18 +118,21 @@ final class FetchReader {
     }
 
     private Errors unknown(Named key) {
-        return key.topic() == null ? partitions.absence(key.topicId(), key.partition()) : partitions.absence(key.topic(), key.partition());
+        return key.topic() == null
+                ? partitions.absence(key.topicId(), key.partition())
+                : partitions.absence(key.topic(), key.partition());
     }
 
     private static Found readLog(
             Wanted wanted, Partition partition, boolean committed, int bytesMax, boolean atLeastOne)
             throws IOException {
         LogView view = partition.view();
-Watermarks marks = partition.watermarks(view);
-long offset = wanted.offset();
+        Watermarks marks = partition.watermarks(view);
+        long offset = wanted.offset();
         PartitionData data = new PartitionData()
                 .setPartitionIndex(wanted.key().partition())
-                .setHighWatermark(marks.high()).setLastStableOffset(marks.lastStable())
+                .setHighWatermark(marks.high())
+                .setLastStableOffset(marks.lastStable())
                 .setLogStartOffset(view.startOffset())
                 .setAbortedTransactions(committed ? new ArrayList<>() : null)
                 .setRecords(EMPTY);

@@ -34,7 +34,8 @@ final class FetchSessions {
     record Named(String topic, Uuid topicId, int partition) {}
 
     /** What a client wants of one partition. Only a follower gives its log start offset. */
-    record Wanted(Named key, long offset, int bytesMax, int currentLeaderEpoch, int lastFetchedEpoch, long startOffset) {}
+    record Wanted(
+            Named key, long offset, int bytesMax, int currentLeaderEpoch, int lastFetchedEpoch, long startOffset) {}
 
     /** A partition of a session and what the client last heard of it. */
     private static final class Cached {
@@ -164,7 +165,8 @@ final class FetchSessions {
                                 each.fetchOffset(),
                                 each.partitionMaxBytes(),
                                 each.currentLeaderEpoch(),
-                                each.lastFetchedEpoch(), each.logStartOffset()));
+                                each.lastFetchedEpoch(),
+                                each.logStartOffset()));
             }
         }
         return all;

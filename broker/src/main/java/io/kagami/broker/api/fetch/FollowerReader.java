@@ -27,11 +27,11 @@ final class FollowerReader {
     private final ReplicationThrottle throttle;
     private final int follower;
     private final long brokerEpoch;
-private final boolean isPeer;
+    private final boolean isPeer;
 
     /** @param isPeer whether the request came from a broker on the inter-broker listener; nobody else may acknowledge records */
-FollowerReader(FetchReader reader, ReplicationThrottle throttle, int follower, long brokerEpoch, boolean isPeer) {
-this.isPeer = isPeer;
+    FollowerReader(FetchReader reader, ReplicationThrottle throttle, int follower, long brokerEpoch, boolean isPeer) {
+        this.isPeer = isPeer;
         this.reader = reader;
         this.throttle = throttle;
         this.follower = follower;
@@ -42,11 +42,13 @@ this.isPeer = isPeer;
     Found read(Wanted wanted, boolean arrived, int bytesMax, boolean atLeastOne) {
         Partition partition = reader.find(wanted.key()).orElse(null);
         if (!(partition instanceof Replica replica)
-                || !isPeer || wanted.currentLeaderEpoch() < 0
+                || !isPeer
+                || wanted.currentLeaderEpoch() < 0
                 || !replica.role().image().replicas().contains(follower)
                 || follower == replica.role().image().leader()) {
             // As in Kafka, a follower with an epoch may be ahead of this broker's metadata.
-            Errors error = wanted.currentLeaderEpoch() >= 0 ? Errors.UNKNOWN_LEADER_EPOCH : Errors.NOT_LEADER_OR_FOLLOWER;
+            Errors error =
+                    wanted.currentLeaderEpoch() >= 0 ? Errors.UNKNOWN_LEADER_EPOCH : Errors.NOT_LEADER_OR_FOLLOWER;
             return FetchReader.failed(wanted, partition, error);
         }
         if (replica.mode() == Partition.Mode.OFFLINE) {
@@ -65,7 +67,13 @@ this.isPeer = isPeer;
         try {
             return readLog(wanted, replica, view, arrived, bytesMax, atLeastOne);
         } catch (StorageFault e) {
-            LOG.warn("Reading {} at offset {} for broker {} failed: {}", replica, wanted.offset(), follower, e.getMessage(), e);
+            LOG.warn(
+                    "Reading {} at offset {} for broker {} failed: {}",
+                    replica,
+                    wanted.offset(),
+                    follower,
+                    e.getMessage(),
+                    e);
             return FetchReader.failed(wanted, replica, FetchReader.errorOf(e));
         } catch (IllegalArgumentException segmentRemoved) {
             // Retention, compaction or a truncation overtook the view. The follower retries.
@@ -73,27 +81,35 @@ this.isPeer = isPeer;
         }
     }
 
-    private Found readLog(Wanted wanted, Replica replica, LogView view, boolean arrived, int bytesMax, boolean atLeastOne) {
+    private Found readLog(
+            Wanted wanted, Replica replica, LogView view, boolean arrived, int bytesMax, boolean atLeastOne) {
         long offset = wanted.offset();
         PartitionData data = new PartitionData()
                 .setPartitionIndex(replica.partition())
                 .setLogStartOffset(view.startOffset())
                 .setAbortedTransactions(null)
                 .setRecords(FetchReader.empty());
-        Optional<EpochEnd> diverging = offset < view.startOffset() ? Optional.empty() : Divergence.find(view, offset, wanted.lastFetchedEpoch());
+        Optional<EpochEnd> diverging = offset < view.startOffset()
+                ? Optional.empty()
+                : Divergence.find(view, offset, wanted.lastFetchedEpoch());
         Optional<LogSlice> slice = Optional.empty();
         if (diverging.isPresent()) {
-            data.setDivergingEpoch(new EpochEndOffset().setEpoch(diverging.get().epoch()).setEndOffset(diverging.get().endOffset()));
+            data.setDivergingEpoch(new EpochEndOffset()
+                    .setEpoch(diverging.get().epoch())
+                    .setEndOffset(diverging.get().endOffset()));
         } else if (offset < view.startOffset() || offset > view.endOffset()) {
             data.setErrorCode(Errors.OFFSET_OUT_OF_RANGE.code());
         } else {
             if (arrived) {
-                replica.role().onFetch(new FollowerFetch(follower, brokerEpoch, wanted.currentLeaderEpoch(), offset, wanted.startOffset()));
+                replica.role()
+                        .onFetch(new FollowerFetch(
+                                follower, brokerEpoch, wanted.currentLeaderEpoch(), offset, wanted.startOffset()));
             }
             slice = slice(replica, view, offset, bytesMax, atLeastOne);
         }
         data.setHighWatermark(replica.watermarks(view).high());
-        slice.ifPresent(bytes -> data.setRecords(new SliceRecords(bytes.channel(), bytes.position(), bytes.sizeInBytes(), bytes::close)));
+        slice.ifPresent(bytes -> data.setRecords(
+                new SliceRecords(bytes.channel(), bytes.position(), bytes.sizeInBytes(), bytes::close)));
         return new Found(data, replica, slice.map(LogSlice::sizeInBytes).orElse(0), () -> false, view.endOffset());
     }
 

@@ -52,7 +52,7 @@ public final class OffsetsHandler {
     private static final byte READ_COMMITTED = 1;
     private static final int UNKNOWN = -1;
     private static final short EPOCH_FROM = 4;
-private static final short OFFSET_NOT_AVAILABLE_FROM = 5;
+    private static final short OFFSET_NOT_AVAILABLE_FROM = 5;
 
     private final Partitions partitions;
     private final int inflatedBytesMax;
@@ -93,10 +93,16 @@ private static final short OFFSET_NOT_AVAILABLE_FROM = 5;
         }
         Optional<Partition> found = partitions.get(topic, wanted.partitionIndex());
         Errors error = check(found, topic, wanted.partitionIndex(), wanted.currentLeaderEpoch());
-        if (error != Errors.NONE) { return offsetError(wanted, error); }
-        if (wanted.timestamp() != EARLIEST && wanted.timestamp() != EARLIEST_LOCAL && !found.get().watermarksAreCurrent()) {
+        if (error != Errors.NONE) {
+            return offsetError(wanted, error);
+        }
+        if (wanted.timestamp() != EARLIEST
+                && wanted.timestamp() != EARLIEST_LOCAL
+                && !found.get().watermarksAreCurrent()) {
             // The result could be lower than one that the previous leader gave (KIP-207).
-            return offsetError(wanted, version >= OFFSET_NOT_AVAILABLE_FROM ? Errors.OFFSET_NOT_AVAILABLE : Errors.LEADER_NOT_AVAILABLE);
+            return offsetError(
+                    wanted,
+                    version >= OFFSET_NOT_AVAILABLE_FROM ? Errors.OFFSET_NOT_AVAILABLE : Errors.LEADER_NOT_AVAILABLE);
         }
         try {
             ListOffsetsPartitionResponse answer = lookUp(found.get(), wanted, committed);
@@ -131,7 +137,7 @@ private static final short OFFSET_NOT_AVAILABLE_FROM = 5;
             throws IOException {
         LogView view = partition.view();
         Watermarks marks = partition.watermarks(view);
-long end = committed ? marks.lastStable() : marks.high();
+        long end = committed ? marks.lastStable() : marks.high();
         long timestamp = wanted.timestamp();
         if (timestamp == LATEST) {
             return offset(
@@ -196,7 +202,9 @@ long end = committed ? marks.lastStable() : marks.high();
         }
     }
 
-    private Errors check(Optional<Partition> found, String topic, int partition, int currentLeaderEpoch) { if (found.isEmpty()) { return partitions.absence(topic, partition);
+    private Errors check(Optional<Partition> found, String topic, int partition, int currentLeaderEpoch) {
+        if (found.isEmpty()) {
+            return partitions.absence(topic, partition);
         }
         if (!found.get().readable()) {
             return Errors.KAFKA_STORAGE_ERROR;

@@ -125,14 +125,21 @@ public final class ProduceHandler implements Handler {
     /** Ends when the partition's answer is filled in; never fails but for a bug. */
     private CompletableFuture<Void> append(
             TopicProduceData topic,
-            PartitionProduceData data, ProduceRequestData body, short version,
+            PartitionProduceData data,
+            ProduceRequestData body,
+            short version,
             PartitionProduceResponse answer) {
         boolean byId = version >= TOPIC_IDS_FROM;
         Optional<Partition> found =
                 byId ? partitions.get(topic.topicId(), data.index()) : partitions.get(topic.name(), data.index());
         if (found.isEmpty()) {
-            refuse(answer, byId ? partitions.absence(topic.topicId(), data.index()) : partitions.absence(topic.name(), data.index()), null);
-return CompletableFuture.completedFuture(null);
+            refuse(
+                    answer,
+                    byId
+                            ? partitions.absence(topic.topicId(), data.index())
+                            : partitions.absence(topic.name(), data.index()),
+                    null);
+            return CompletableFuture.completedFuture(null);
         }
         Partition partition = found.get();
         if (OwnTopics.contains(partition.topic())) {
@@ -155,7 +162,10 @@ return CompletableFuture.completedFuture(null);
         boolean awaitsReplicas = body.acks() == -1;
         if (awaitsReplicas && partition.underMinIsr()) {
             answer.setLogAppendTimeMs(-1);
-            refuse(answer, Errors.NOT_ENOUGH_REPLICAS, partition + " has fewer in-sync replicas than min.insync.replicas.");
+            refuse(
+                    answer,
+                    Errors.NOT_ENOUGH_REPLICAS,
+                    partition + " has fewer in-sync replicas than min.insync.replicas.");
             return CompletableFuture.completedFuture(null);
         }
         int tenure = partition.tenure();
@@ -164,9 +174,12 @@ return CompletableFuture.completedFuture(null);
                 ? transactions.append(partition, verdict.batch(), body.transactionalId(), version)
                 : partition.append(verdict.batch());
         if (awaitsReplicas) {
-            appending = appending.thenCompose(appended -> partition.committed(tenure, appended.endOffset(), body.timeoutMs()).thenApply(done -> appended));
+            appending = appending.thenCompose(appended -> partition
+                    .committed(tenure, appended.endOffset(), body.timeoutMs())
+                    .thenApply(done -> appended));
         }
-        return appending .handle((appended, failure) -> {
+        return appending
+                .handle((appended, failure) -> {
                     fill(answer, partition, appended, failure);
                     return (Void) null;
                 })

@@ -80,9 +80,9 @@ final class PartitionChange {
             lastKnownElr = minus(minus(replicas, isr), elr);
         }
         logEnds.remove(broker);
-// A new epoch makes the leader forget what the replica acknowledged.
-bumped |= failure == Failure.OFFLINE;
-offline = failure == Failure.OFFLINE ? plus(offline, one) : minus(offline, one);
+        // A new epoch makes the leader forget what the replica acknowledged.
+        bumped |= failure == Failure.OFFLINE;
+        offline = failure == Failure.OFFLINE ? plus(offline, one) : minus(offline, one);
     }
 
     void changeIsr(int proposer, IsrChange change) {

@@ -42,8 +42,8 @@ public final class ReplicationRules {
         boolean sameDirectory =
                 known.isPresent() && known.get().registration().directoryId().equals(node.directoryId());
         // A single node holds the only copy of everything, so no other directory may take its place.
-if (known.isPresent() && !sameDirectory && (!known.get().fenced() || brokers.singleNode())) {
-return refuse(
+        if (known.isPresent() && !sameDirectory && (!known.get().fenced() || brokers.singleNode())) {
+            return refuse(
                     Errors.DUPLICATE_BROKER_REGISTRATION,
                     "Another running node has node.id " + node.id()
                             + ". Give this node an unused node.id, or stop the other one.");

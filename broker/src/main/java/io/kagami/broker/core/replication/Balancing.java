@@ -31,7 +31,9 @@ public final class Balancing {
                 }
             }
         }
-        return displaced.isEmpty() ? Optional.empty() : Optional.of(new LeadersElected(false, BrokerReports.limited(displaced)));
+        return displaced.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new LeadersElected(false, BrokerReports.limited(displaced)));
     }
 
     /**
@@ -43,12 +45,16 @@ public final class Balancing {
         if (topic == null || image.brokers().active().size() < replicationFactor) {
             return Optional.empty();
         }
-        long room = GROWING_MAX - topic.partitionImages().stream().filter(PartitionImage::reassigning).count();
+        long room = GROWING_MAX
+                - topic.partitionImages().stream()
+                        .filter(PartitionImage::reassigning)
+                        .count();
         List<Reassignment> grown = new ArrayList<>();
         for (int i = 0; i < topic.partitions() && grown.size() < room; i++) {
             PartitionImage partition = topic.partition(i);
             if (!partition.reassigning() && partition.replicas().size() < replicationFactor) {
-                List<Integer> target = new ArrayList<>(ReplicaPlacement.extend(image.brokers(), partition.replicas(), replicationFactor, i / replicationFactor));
+                List<Integer> target = new ArrayList<>(ReplicaPlacement.extend(
+                        image.brokers(), partition.replicas(), replicationFactor, i / replicationFactor));
                 // Rotating the order spreads the preferred leaders.
                 target.add(0, target.remove(i % target.size()));
                 grown.add(new Reassignment(new PartitionId(topic.id(), i), target));

@@ -31,7 +31,8 @@ public final class BrokerReports {
     private BrokerReports() {}
 
     /** @param image one that the replicas have followed */
-    public static Optional<ReplicationChange> next(ClusterImage image, BrokerImage self, Collection<LocalReplica> replicas) {
+    public static Optional<ReplicationChange> next(
+            ClusterImage image, BrokerImage self, Collection<LocalReplica> replicas) {
         Map<Failure, List<PartitionId>> failures = new EnumMap<>(Failure.class);
         List<LogEndReport> ends = new ArrayList<>();
         for (LocalReplica replica : replicas) {
@@ -50,13 +51,16 @@ public final class BrokerReports {
             }
         }
         if (!failures.isEmpty()) {
-            Map.Entry<Failure, List<PartitionId>> first = failures.entrySet().iterator().next();
+            Map.Entry<Failure, List<PartitionId>> first =
+                    failures.entrySet().iterator().next();
             return Optional.of(new ReplicasFailed(self.id(), self.epoch(), first.getKey(), limited(first.getValue())));
         }
         if (self.fenced()) {
             return Optional.of(new BrokerUnfenced(self.id(), self.epoch()));
         }
-        return ends.isEmpty() ? Optional.empty() : Optional.of(new LogEndsReported(self.id(), self.epoch(), limited(ends)));
+        return ends.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new LogEndsReported(self.id(), self.epoch(), limited(ends)));
     }
 
     private static Failure failure(LocalReplica replica, boolean knownOffline) {

@@ -20,13 +20,15 @@ public final class BrokerSessions {
     }
 
     public void onHeartbeat(int node, long brokerEpoch, long nowMs) {
-        sessions.computeIfPresent(node, (id, known) -> known.brokerEpoch() == brokerEpoch ? new Session(brokerEpoch, nowMs) : known);
+        sessions.computeIfPresent(
+                node, (id, known) -> known.brokerEpoch() == brokerEpoch ? new Session(brokerEpoch, nowMs) : known);
     }
 
     /** The nodes to fence. One that stays unfenced is returned again after another timeout. */
     public List<BrokerFenced> expire(Brokers brokers, long nowMs) {
         sessions.entrySet().removeIf(session -> brokers.node(session.getKey())
-                .filter(node -> !node.fenced() && node.epoch() == session.getValue().brokerEpoch())
+                .filter(node ->
+                        !node.fenced() && node.epoch() == session.getValue().brokerEpoch())
                 .isEmpty());
         List<BrokerFenced> expired = new ArrayList<>();
         for (BrokerImage node : brokers.nodes()) {

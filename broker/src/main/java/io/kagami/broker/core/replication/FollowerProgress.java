@@ -23,7 +23,8 @@ final class FollowerProgress {
         brokerEpoch = fetch.brokerEpoch();
         endOffset = fetch.offset();
         startOffset = fetch.startOffset();
-        // Under constant writes a follower is never at the end, but it keeps up if it has all that existed at its previous fetch.
+        // Under constant writes a follower is never at the end, but it keeps up if it has all that existed at its
+        // previous fetch.
         if (endOffset >= leaderEnd) {
             caughtUpMs = nowMs;
         } else if (endOffset >= leaderEndAtLastFetch) {

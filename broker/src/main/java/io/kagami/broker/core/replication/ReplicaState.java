@@ -80,7 +80,8 @@ public final class ReplicaState {
 
     /** The log was truncated, restarted or reopened. */
     public void replaced(long startOffset, long endOffset, long logLastStable) {
-        log = new CommittedPrefix(log.watermarks().within(startOffset, endOffset, logLastStable), endOffset, logLastStable);
+        log = new CommittedPrefix(
+                log.watermarks().within(startOffset, endOffset, logLastStable), endOffset, logLastStable);
     }
 
     /** On a follower whose log is known to match the leader's. */
@@ -103,7 +104,8 @@ public final class ReplicaState {
         }
         long lowest = log.endOffset();
         for (Map.Entry<Integer, FollowerProgress> follower : followers.entrySet()) {
-            if (image.isr().contains(follower.getKey()) || (proposed != null && proposed.members().containsKey(follower.getKey()))) {
+            if (image.isr().contains(follower.getKey())
+                    || (proposed != null && proposed.members().containsKey(follower.getKey()))) {
                 lowest = Math.min(lowest, follower.getValue().endOffset());
             }
         }
@@ -125,7 +127,8 @@ public final class ReplicaState {
             Map<Integer, Long> members = new HashMap<>();
             members.put(self, brokers.epoch(self));
             followers.forEach((replica, progress) -> {
-                if (!progress.lags(nowMs, lagMaxMs) && (image.isr().contains(replica) || mayJoin(replica, progress, brokers))) {
+                if (!progress.lags(nowMs, lagMaxMs)
+                        && (image.isr().contains(replica) || mayJoin(replica, progress, brokers))) {
                     members.put(replica, progress.brokerEpoch());
                 }
             });
@@ -139,7 +142,8 @@ public final class ReplicaState {
     private boolean mayJoin(int replica, FollowerProgress progress, Brokers brokers) {
         return available(replica, brokers)
                 && brokers.epoch(replica) == progress.brokerEpoch()
-                && progress.endOffset() >= Math.max(electedAtOffset, log.watermarks().high());
+                && progress.endOffset()
+                        >= Math.max(electedAtOffset, log.watermarks().high());
     }
 
     private boolean available(int replica, Brokers brokers) {

@@ -3,6 +3,7 @@ package io.kagami.broker.api.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.kagami.broker.api.Admissions;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.HostPort;
 import io.kagami.broker.cluster.PartitionRoom;
@@ -11,7 +12,6 @@ import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange;
-import io.kagami.broker.api.Admissions;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.Request;
@@ -94,7 +94,8 @@ class ReplicaApisTest {
                 endpoints.put("EXTERNAL", new Registration.Endpoint("public-" + id, 9094));
             }
             change(new ReplicationChange.BrokerRegistered(
-                    new Registration(id, Uuid.randomUuid(), true, endpoints, "rack-" + id, 2, false, Registration.VERSION),
+                    new Registration(
+                            id, Uuid.randomUuid(), true, endpoints, "rack-" + id, 2, false, Registration.VERSION),
                     -1));
             unfence(id);
         }
@@ -114,7 +115,8 @@ class ReplicaApisTest {
     }
 
     private void unfence(int id) {
-        change(new ReplicationChange.BrokerUnfenced(id, cluster.image().brokers().epoch(id)));
+        change(new ReplicationChange.BrokerUnfenced(
+                id, cluster.image().brokers().epoch(id)));
     }
 
     private <T> T ask(ApiMessage body, int version, Class<T> response) {
@@ -134,7 +136,8 @@ class ReplicaApisTest {
     /** Parses "1:2 2:3" as the replicas of two partitions. */
     private static List<List<Integer>> assignment(String text) {
         return Arrays.stream(text.split(" ", -1))
-                .map(ids -> Arrays.stream(ids.split(":", -1)).map(Integer::valueOf).toList())
+                .map(ids ->
+                        Arrays.stream(ids.split(":", -1)).map(Integer::valueOf).toList())
                 .toList();
     }
 
@@ -149,7 +152,9 @@ class ReplicaApisTest {
         List<List<Integer>> partitions = assignment(replicas);
         for (int number = partitions.size() - 1; number >= 0; number--) {
             topic.assignments()
-                    .add(new CreatableReplicaAssignment().setPartitionIndex(number).setBrokerIds(partitions.get(number)));
+                    .add(new CreatableReplicaAssignment()
+                            .setPartitionIndex(number)
+                            .setBrokerIds(partitions.get(number)));
         }
         return create(topic);
     }
@@ -201,7 +206,9 @@ class ReplicaApisTest {
     void aBrokerWithoutTheClientsListenerIsLeftOut() {
         create("3:2");
         listener = "EXTERNAL";
-        assertThat(metadata(12).brokers()).extracting(MetadataResponseBroker::host).containsExactly("host-1", "public-2");
+        assertThat(metadata(12).brokers())
+                .extracting(MetadataResponseBroker::host)
+                .containsExactly("host-1", "public-2");
         assertThat(described(6).get(0).errorCode()).isEqualTo(Errors.LISTENER_NOT_FOUND.code());
         assertThat(described(5).get(0).errorCode()).isEqualTo(Errors.LEADER_NOT_AVAILABLE.code());
     }
@@ -213,7 +220,8 @@ class ReplicaApisTest {
         assertThat(ask(body, 2, DescribeClusterResponseData.class).brokers())
                 .extracting(DescribeClusterBroker::brokerId)
                 .containsExactly(1, 3);
-        assertThat(ask(body.setIncludeFencedBrokers(true), 2, DescribeClusterResponseData.class).brokers())
+        assertThat(ask(body.setIncludeFencedBrokers(true), 2, DescribeClusterResponseData.class)
+                        .brokers())
                 .extracting(DescribeClusterBroker::isFenced)
                 .containsExactly(false, true, false);
     }
@@ -231,7 +239,8 @@ class ReplicaApisTest {
     @CsvSource({"-1, NONE, 3", "2, NONE, 2", "4, INVALID_REPLICATION_FACTOR, -1"})
     void theReplicationFactorIsLimitedByTheRegisteredBrokers(short wanted, Errors error, short reported) {
         fence(3);
-        CreatableTopicResult result = create(new CreatableTopic().setNumPartitions(1).setReplicationFactor(wanted));
+        CreatableTopicResult result =
+                create(new CreatableTopic().setNumPartitions(1).setReplicationFactor(wanted));
         assertThat(result.errorCode()).isEqualTo(error.code());
         assertThat(result.replicationFactor()).isEqualTo(reported);
     }
@@ -262,8 +271,10 @@ class ReplicaApisTest {
                                         : assignment(replicas).stream()
                                                 .map(ids -> new CreatePartitionsAssignment().setBrokerIds(ids))
                                                 .toList()));
-        return Errors.forCode(
-                ask(body, 3, CreatePartitionsResponseData.class).results().get(0).errorCode());
+        return Errors.forCode(ask(body, 3, CreatePartitionsResponseData.class)
+                .results()
+                .get(0)
+                .errorCode());
     }
 
     @Test
@@ -278,7 +289,8 @@ class ReplicaApisTest {
 
     @Test
     void onlyThisBrokersShareOfNewReplicasNeedsItsFiles() {
-        assertThat(PartitionRoom.share(cluster.image(), 1, 10, Placement.automatic(2))).isEqualTo(7);
+        assertThat(PartitionRoom.share(cluster.image(), 1, 10, Placement.automatic(2)))
+                .isEqualTo(7);
         assertThat(PartitionRoom.share(cluster.image(), 1, 3, Placement.manual(assignment("1:2 2:3 3:1"))))
                 .isEqualTo(2);
     }
@@ -325,10 +337,13 @@ class ReplicaApisTest {
             body.setTopicPartitions(null);
         } else {
             body.topicPartitions()
-                    .add(new ElectLeadersRequestData.TopicPartitions().setTopic("t").setPartitions(numbers));
+                    .add(new ElectLeadersRequestData.TopicPartitions()
+                            .setTopic("t")
+                            .setPartitions(numbers));
         }
         return ask(body, 2, ElectLeadersResponseData.class).replicaElectionResults().get(0).partitionResult().stream()
-                .collect(Collectors.toMap(result -> result.partitionId(), result -> Errors.forCode(result.errorCode())));
+                .collect(
+                        Collectors.toMap(result -> result.partitionId(), result -> Errors.forCode(result.errorCode())));
     }
 
     @Test
@@ -367,9 +382,14 @@ class ReplicaApisTest {
                         .setPartitions(IntStream.rangeClosed(0, ReplicationChange.PARTITIONS_MAX)
                                 .mapToObj(i -> 0)
                                 .toList()));
-        assertThat(ask(body, 2, ElectLeadersResponseData.class).replicaElectionResults().get(0).partitionResult())
+        assertThat(ask(body, 2, ElectLeadersResponseData.class)
+                        .replicaElectionResults()
+                        .get(0)
+                        .partitionResult())
                 .allMatch(result -> result.errorCode() == 0);
-        assertThat(cluster.image().index() - before).as("a barrier and two records").isEqualTo(3);
+        assertThat(cluster.image().index() - before)
+                .as("a barrier and two records")
+                .isEqualTo(3);
     }
 
     private UnregisterBrokerResponseData unregister(int id) {

@@ -35,19 +35,30 @@ class ElectionsTest {
     private void play(String steps) {
         for (String step : steps.split("; ")) {
             String[] words = step.split(" ");
-            Integer[] numbers = Arrays.stream(words).skip(1).map(Integer::valueOf).toArray(Integer[]::new);
+            Integer[] numbers =
+                    Arrays.stream(words).skip(1).map(Integer::valueOf).toArray(Integer[]::new);
             switch (words[0]) {
                 case "fence" -> Arrays.stream(numbers).forEach(cluster::fence);
                 case "restart" -> cluster.restart(numbers[0], true);
                 case "crash" -> cluster.restart(numbers[0], false);
                 case "isr" -> cluster.changeIsr(numbers);
-                case "end" -> cluster.apply(new LogEndsReported(numbers[0], cluster.epoch(numbers[0]),
-                        List.of(new LogEndReport(PARTITION, cluster.partition().leaderEpoch(), new LogEnd(numbers[1], numbers[2])))));
-                case "preferred", "unclean" -> cluster.apply(new LeadersElected(words[0].equals("unclean"), List.of(PARTITION)));
+                case "end" ->
+                    cluster.apply(new LogEndsReported(
+                            numbers[0],
+                            cluster.epoch(numbers[0]),
+                            List.of(new LogEndReport(
+                                    PARTITION,
+                                    cluster.partition().leaderEpoch(),
+                                    new LogEnd(numbers[1], numbers[2])))));
+                case "preferred", "unclean" ->
+                    cluster.apply(new LeadersElected(words[0].equals("unclean"), List.of(PARTITION)));
                 case "allow-unclean" -> configure("unclean.leader.election.enable", "true");
                 case "min-isr" -> configure("min.insync.replicas", words[1]);
-                case "reassign" -> cluster.apply(new PartitionsReassigned(List.of(new Reassignment(PARTITION, List.of(numbers)))));
-                default -> cluster.apply(new ReplicasFailed(numbers[0], cluster.epoch(numbers[0]), Failure.valueOf(words[0]), List.of(PARTITION)));
+                case "reassign" ->
+                    cluster.apply(new PartitionsReassigned(List.of(new Reassignment(PARTITION, List.of(numbers)))));
+                default ->
+                    cluster.apply(new ReplicasFailed(
+                            numbers[0], cluster.epoch(numbers[0]), Failure.valueOf(words[0]), List.of(PARTITION)));
             }
         }
     }
@@ -57,7 +68,10 @@ class ElectionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
             # steps | leader, replicas, ISR, ELR, last known ELR
             fence 1 | 2 [1, 2, 3] [2, 3] [] []
             fence 1 2 | 3 [1, 2, 3] [3] [2] []
@@ -92,7 +106,8 @@ class ElectionsTest {
     void leadersAreElectedFromReplicasThatHaveAllCommittedRecords(String steps, String expected) {
         play(steps);
         PartitionImage partition = cluster.partition();
-        assertThat(partition.leader() + " " + partition.replicas() + " " + partition.isr() + " " + partition.elr() + " " + partition.lastKnownElr())
+        assertThat(partition.leader() + " " + partition.replicas() + " " + partition.isr() + " " + partition.elr() + " "
+                        + partition.lastKnownElr())
                 .isEqualTo(expected);
     }
 
@@ -102,7 +117,8 @@ class ElectionsTest {
         Map<Integer, Long> current = Map.of(1, cluster.epoch(1), 2, cluster.epoch(2), 3, cluster.epoch(3));
         int partitionEpoch = cluster.partition().partitionEpoch();
         cluster.apply(cluster.byLeader(new IsrChange(PARTITION, partitionEpoch - 1, current)));
-        cluster.apply(cluster.byLeader(new IsrChange(PARTITION, partitionEpoch, Map.of(1, 0L, 2, 0L, 3, cluster.epoch(3) - 1))));
+        cluster.apply(cluster.byLeader(
+                new IsrChange(PARTITION, partitionEpoch, Map.of(1, 0L, 2, 0L, 3, cluster.epoch(3) - 1))));
         assertThat(cluster.partition().isr()).containsExactly(1, 2);
         cluster.apply(cluster.byLeader(new IsrChange(PARTITION, partitionEpoch, current)));
         assertThat(cluster.partition().isr()).containsExactly(1, 2, 3);
@@ -113,7 +129,8 @@ class ElectionsTest {
     void addingReplicasDoesNotRaiseTheMinimumIsrUntilTheyAreInSync() {
         cluster = TestCluster.of(3).withTopic("t", 2, 1);
         play("reassign 1 2; reassign 1 3");
-        ReplicationPolicy policy = cluster.state().policy(cluster.state().topics().get("t"));
+        ReplicationPolicy policy =
+                cluster.state().policy(cluster.state().topics().get("t"));
         assertThat(policy.minIsr(cluster.partition())).isEqualTo(1);
         play("isr 1 3");
         assertThat(cluster.partition().replicas()).containsExactly(1, 3);
@@ -156,7 +173,10 @@ class ElectionsTest {
         assertRefused(cluster.apply(new MirrorCreated("m", Map.of())), Errors.INVALID_REQUEST, "one node");
         TestCluster single = TestCluster.of(1);
         assertThat(single.apply(new MirrorCreated("m", Map.of()))).isEmpty();
-        assertRefused(single.apply(new BrokerRegistered(TestCluster.node(2, 2, null), -1)), Errors.INVALID_REGISTRATION, "[m]");
+        assertRefused(
+                single.apply(new BrokerRegistered(TestCluster.node(2, 2, null), -1)),
+                Errors.INVALID_REGISTRATION,
+                "[m]");
     }
 
     private static void assertRefused(Optional<Refusal> refusal, Errors error, String text) {

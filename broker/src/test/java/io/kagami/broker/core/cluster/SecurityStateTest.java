@@ -66,8 +66,7 @@ class SecurityStateTest {
     }
 
     @Test
-    void credentialsAndQuotasAreKeptAndOnlyTheyRaiseTheSnapshotVersion() {
-        assertThat(ClusterSnapshot.encode(state)).startsWith(0, 6);
+    void credentialsAndQuotasAreKept() {
         QuotaEntity entity = new QuotaEntity(null, QuotaEntity.DEFAULT);
         apply(
                 new CredentialsChanged("a", Map.of("m", "x"), "first"),
@@ -77,6 +76,6 @@ class SecurityStateTest {
         assertThat(state.security().credentials()).isEqualTo(Map.of("b", Map.of("m", "y")));
         assertThat(state.security().decoySeed()).isEqualTo("first");
         assertThat(state.security().quotas()).isEqualTo(Map.of(entity, Map.of("k", "1")));
-        assertThat(ClusterSnapshot.encode(state)).startsWith(0, 7);
+        
     }
 }

@@ -37,7 +37,8 @@ public final class TestCluster {
     }
 
     static Registration node(int id, long directory, String rack) {
-        Map<String, Registration.Endpoint> endpoints = Map.of("PLAINTEXT", new Registration.Endpoint("host" + id, 9092));
+        Map<String, Registration.Endpoint> endpoints =
+                Map.of("PLAINTEXT", new Registration.Endpoint("host" + id, 9092));
         return new Registration(id, new Uuid(9, directory), true, endpoints, rack, 1, false, Registration.VERSION);
     }
 
@@ -50,7 +51,8 @@ public final class TestCluster {
     }
 
     public Optional<Refusal> apply(ClusterRecord record) {
-        assertThat(ClusterRecordCodec.decode(ByteBuffer.wrap(ClusterRecordCodec.encode(record)))).isEqualTo(record);
+        assertThat(ClusterRecordCodec.decode(ByteBuffer.wrap(ClusterRecordCodec.encode(record))))
+                .isEqualTo(record);
         ClusterState.Applied applied = state.apply(state.index() + 1, record);
         state = ClusterSnapshot.decode(ClusterSnapshot.encode(applied.state()));
         assertThat(state.topics()).isEqualTo(applied.state().topics());
@@ -60,7 +62,15 @@ public final class TestCluster {
 
     public TestCluster withTopic(String name, int minIsr, Integer... replicas) {
         Map<String, String> configs = Map.of("min.insync.replicas", Integer.toString(minIsr));
-        assertThat(apply(new TopicCreated(name, PARTITION.topicId(), List.of(0), configs, null, Uuid.ZERO_UUID, List.of(List.of(replicas))))).isEmpty();
+        assertThat(apply(new TopicCreated(
+                        name,
+                        PARTITION.topicId(),
+                        List.of(0),
+                        configs,
+                        null,
+                        Uuid.ZERO_UUID,
+                        List.of(List.of(replicas)))))
+                .isEmpty();
         return this;
     }
 

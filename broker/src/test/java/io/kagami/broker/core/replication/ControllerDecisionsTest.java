@@ -16,7 +16,9 @@ class ControllerDecisionsTest {
         sessions.onHeartbeat(1, cluster.epoch(1), 55_000);
         sessions.onHeartbeat(2, cluster.epoch(2) - 1, 55_000);
         assertThat(sessions.expire(cluster.state().brokers(), 56_000)).isEmpty();
-        assertThat(sessions.expire(cluster.state().brokers(), 56_001)).extracting(BrokerFenced::broker).containsExactly(2, 3);
+        assertThat(sessions.expire(cluster.state().brokers(), 56_001))
+                .extracting(BrokerFenced::broker)
+                .containsExactly(2, 3);
     }
 
     @Test
@@ -25,17 +27,21 @@ class ControllerDecisionsTest {
         cluster.restart(1, true);
         assertThat(Balancing.preferredLeaders(cluster.state())).isEmpty();
         cluster.changeIsr(1, 2, 3);
-        assertThat(Balancing.preferredLeaders(cluster.state()).orElseThrow().partitions()).containsExactly(PARTITION);
+        assertThat(Balancing.preferredLeaders(cluster.state()).orElseThrow().partitions())
+                .containsExactly(PARTITION);
     }
 
     @Test
     void anInternalTopicGrowsWhenEnoughBrokersAreActive() {
         TestCluster cluster = TestCluster.of(3).withTopic("__consumer_offsets", 2, 2);
         cluster.fence(3);
-        assertThat(Balancing.growReplicas(cluster.state(), "__consumer_offsets", 3)).isEmpty();
+        assertThat(Balancing.growReplicas(cluster.state(), "__consumer_offsets", 3))
+                .isEmpty();
         cluster.unfence(3);
-        cluster.apply(Balancing.growReplicas(cluster.state(), "__consumer_offsets", 3).orElseThrow());
+        cluster.apply(
+                Balancing.growReplicas(cluster.state(), "__consumer_offsets", 3).orElseThrow());
         assertThat(cluster.partition().adding()).containsExactlyInAnyOrder(1, 3);
-        assertThat(Balancing.growReplicas(cluster.state(), "__consumer_offsets", 3)).isEmpty();
+        assertThat(Balancing.growReplicas(cluster.state(), "__consumer_offsets", 3))
+                .isEmpty();
     }
 }

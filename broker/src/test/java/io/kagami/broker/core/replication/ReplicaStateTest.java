@@ -22,7 +22,10 @@ class ReplicaStateTest {
     }
 
     private void fetch(int replica, long offset) {
-        leader.onFetch(new FollowerFetch(replica, cluster.epoch(replica), cluster.partition().leaderEpoch(), offset, 0), nowMs);
+        leader.onFetch(
+                new FollowerFetch(
+                        replica, cluster.epoch(replica), cluster.partition().leaderEpoch(), offset, 0),
+                nowMs);
     }
 
     private Optional<IsrChange> isrChange() {
