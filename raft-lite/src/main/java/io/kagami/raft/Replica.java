@@ -420,6 +420,9 @@ public final class Replica {
         if (!discovery.conflict().isEmpty()) {
             return discovery.conflict();
         }
+        if (observer != null) {
+            return discovery.observerProblem(membership);
+        }
         return membership == null && !founding.list().isEmpty() ? founding.problem() : discovery.problem(membership);
     }
 }

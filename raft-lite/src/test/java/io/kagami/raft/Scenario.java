@@ -238,6 +238,7 @@ final class Scenario {
 
     private void requireProgress() {
         cluster.await("every open future", () -> cluster.futures.stream().allMatch(CompletableFuture::isDone));
+        updateStaleAddresses();
         for (Host host : cluster.hosts) {
             cluster.await("node " + host.id + " to catch up", () -> caughtUp(host));
             CompletableFuture<Long> outcome = host.propose();
@@ -246,6 +247,21 @@ final class Scenario {
         }
         cluster.await("all nodes to have the whole history", () -> cluster.hosts.stream()
                 .allMatch(host -> caughtUp(host) && host.machine.seen.size() == cluster.history.size()));
+    }
+
+    /** As an operator would, restarts each node whose founding list names none of the current voters with a list that does. */
+    private void updateStaleAddresses() {
+        List<String> current = cluster.awaitLeader().quorum().voters().stream()
+                .map(peer -> cluster.host(peer.node().id()).node.address())
+                .toList();
+        for (Host host : cluster.hosts) {
+            Map<Integer, String> listed = host.configuration.apply(host.node).founders();
+            if (!listed.isEmpty() && Collections.disjoint(listed.values(), current)) {
+                host.configuration = node -> RaftConfig.joining(node, current);
+                host.crash();
+                host.start();
+            }
+        }
     }
 
     private boolean caughtUp(Host host) {

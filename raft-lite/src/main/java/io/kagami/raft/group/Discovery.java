@@ -93,6 +93,12 @@ public final class Discovery {
                                 + ". Start the missing voters with their data directories, or restore the network.");
     }
 
+    /** An observer stores only the founders, which may all have been removed since, so it needs a configured address. */
+    public String observerProblem(Membership membership) {
+        return problem(membership) + " This node is an observer, and its list of voters may be out of date: if the"
+                + " voters have changed, name the current ones in controller.quorum.bootstrap.servers.";
+    }
+
     private String names(List<Node> nodes) {
         return nodes.stream().map(links::current).map(Links::name).collect(Collectors.joining(", "));
     }
