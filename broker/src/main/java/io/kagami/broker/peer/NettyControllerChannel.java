@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Routes outgoing messages to one {@link ControllerLink} per address and kind, and incoming ones to their receivers. */
+/** Routes outgoing messages to one {@link MessageSender} per address and kind, and incoming ones to their receivers. */
 final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NettyControllerChannel.class);
 
@@ -37,7 +37,7 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
     private final Supplier<String> clusterId;
     private final LazyEventLoops loops = new LazyEventLoops(1, "controller-client");
     private final PeerProblems problems = new PeerProblems(System::nanoTime);
-    private final Map<Route, ControllerLink> links = new ConcurrentHashMap<>();
+    private final Map<Route, MessageSender> senders = new ConcurrentHashMap<>();
     private final Map<Kind, Consumer<byte[]>> receivers = new ConcurrentHashMap<>();
 
     NettyControllerChannel(PeerSettings settings, Supplier<String> clusterId) {
@@ -67,9 +67,9 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
                     "a message of " + message.length + " bytes exceeds the limit of " + MESSAGE_BYTES_MAX);
         }
         try {
-            links.computeIfAbsent(
+            senders.computeIfAbsent(
                             new Route(address, kind),
-                            route -> new ControllerLink(
+                            route -> new MessageSender(
                                     address, kind, options, loops.get().next(), clusterId, problems))
                     .offer(message);
         } catch (RejectedExecutionException e) {

@@ -29,7 +29,7 @@ import org.apache.kafka.common.protocol.Errors;
  * Sends the messages of one kind to one address. One request is in flight at a time, and the next carries all that was queued meanwhile. A
  * failure drops the queue: Raft and heartbeats repeat what still matters.
  */
-final class ControllerLink {
+final class MessageSender {
     private static final int QUEUED_MAX = 4096;
     private static final int QUEUED_BYTES_MAX = 32 << 20;
     private static final int BATCH_MESSAGES_MAX = 256;
@@ -57,7 +57,7 @@ final class ControllerLink {
     private Connection connection;
     private long backoffMs = BACKOFF_MS_MIN;
 
-    ControllerLink(
+    MessageSender(
             String address,
             Kind kind,
             ClientOptions options,
