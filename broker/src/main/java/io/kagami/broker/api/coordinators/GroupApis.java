@@ -29,8 +29,6 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** The group and the transaction family, wired: who answers which api key. */
 public final class GroupApis implements AutoCloseable {
-    public static final Peers NO_PEERS = new NoPeers();
-
     private final GroupCoordinator coordinator;
     private final TxnCoordinator transactions;
     private final Map<Short, Handler> handlers;
@@ -43,7 +41,7 @@ public final class GroupApis implements AutoCloseable {
 
     /** As the other, for a single node with Kafka's defaults for transactions. */
     public static GroupApis start(Cluster cluster, Partitions partitions, GroupOptions options, InstantSource clock) {
-        GroupApis apis = start(cluster, partitions, NO_PEERS, options, TxnOptions.DEFAULT, Clocks.of(clock));
+        GroupApis apis = start(cluster, partitions, new NoPeers(), options, TxnOptions.DEFAULT, Clocks.of(clock));
         apis.openTransactions();
         return apis;
     }
