@@ -7,7 +7,9 @@ import java.math.BigInteger;
 import java.security.NoSuchAlgorithmException;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import javax.security.auth.callback.CallbackHandler;
 import javax.security.auth.callback.NameCallback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.sasl.SaslException;
@@ -15,8 +17,6 @@ import javax.security.sasl.SaslServer;
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.ScramCredentialCallback;
 import org.apache.kafka.common.security.scram.internals.ScramCredentialUtils;
-import org.apache.kafka.common.security.scram.internals.ScramMechanism;
-import org.apache.kafka.common.security.scram.internals.ScramSaslServer;
 import org.apache.kafka.common.security.token.delegation.internals.DelegationTokenCredentialCallback;
 
 /** SASL/SCRAM. An unknown user gets a decoy credential, so its exchange looks like one with a wrong password. */
@@ -40,15 +40,18 @@ final class ScramServerMechanism implements ServerMechanism {
 
     @Override
     public SaslServer newServer(Consumer<String> claimedUser) throws IOException {
+        AtomicReference<ScramCredential> supplied = new AtomicReference<>();
+        CallbackHandler handler = callbacks -> {
+            String user = ((NameCallback) callbacks[0]).getDefaultName();
+            claimedUser.accept(user);
+            if (callbacks[1] instanceof DelegationTokenCredentialCallback) {
+                throw new UnsupportedCallbackException(callbacks[1], "delegation tokens are not supported");
+            }
+            supplied.set(credential(user));
+            ((ScramCredentialCallback) callbacks[1]).scramCredential(supplied.get());
+        };
         try {
-            return new ScramSaslServer(ScramMechanism.forMechanismName(name), Map.of(), callbacks -> {
-                String user = ((NameCallback) callbacks[0]).getDefaultName();
-                claimedUser.accept(user);
-                if (callbacks[1] instanceof DelegationTokenCredentialCallback) {
-                    throw new UnsupportedCallbackException(callbacks[1], "delegation tokens are not supported");
-                }
-                ((ScramCredentialCallback) callbacks[1]).scramCredential(credential(user));
-            });
+            return new ScramServer(name, handler, supplied::get);
         } catch (NoSuchAlgorithmException e) {
             throw new SaslException("this JVM cannot compute " + name, e);
         }
