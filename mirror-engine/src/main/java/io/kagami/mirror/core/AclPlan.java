@@ -15,15 +15,15 @@ import java.util.function.Predicate;
  */
 public record AclPlan(List<Acl> add, List<Acl> remove, List<Acl> excludedDenies, List<Acl> stale) {
     /**
-     * ACLs that are not selected, or that name a topic that has failed over, are neither added nor removed.
+     * ACLs that are not selected, or that name a topic that is writable on the destination, are neither added nor removed.
      * A DENY is the exception: it is added with a new ALLOW that it restricts, and kept as long as a stale one.
      *
      * @param source a complete listing of the source
      * @param owned what this mirror has synced before
      */
-    public static AclPlan of(Set<Acl> source, Set<Acl> owned, Predicate<Acl> selected, Set<String> stoppedTopics) {
+    public static AclPlan of(Set<Acl> source, Set<Acl> owned, Predicate<Acl> selected, Predicate<String> isWritable) {
         Predicate<Acl> follows = selected.and(
-                acl -> acl.type() != AclResource.TOPIC || acl.isPrefixed() || !stoppedTopics.contains(acl.name()));
+                acl -> acl.type() != AclResource.TOPIC || acl.isPrefixed() || !isWritable.test(acl.name()));
         List<Acl> missing = select(source, acl -> !owned.contains(acl));
         List<Acl> gone = select(owned, acl -> !source.contains(acl));
         Predicate<Acl> add = follows.or(selected.and(restrictsAnyOf(missing, follows)));

@@ -7,7 +7,6 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.AclPlan;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.ports.LocalAcls;
-import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
@@ -134,16 +133,19 @@ final class AclSync {
 
     private AclPlan plan(Set<Acl> listed) {
         MirrorConfig.Syncs config = mirror.config().syncs();
-        Set<String> stopped = mirror.cluster().topicsOf(mirror.name()).stream()
-                .filter(topic -> topic.desired() == Desired.STOPPED)
-                .map(LocalTopic::name)
-                .collect(Collectors.toSet());
         return AclPlan.of(
                 syncable(listed),
                 syncable(local.ownedBy(mirror.name())),
                 acl -> config.aclsInclude().matches(acl)
-                        && !config.aclsExclude().matches(acl),
-                stopped);
+                        && !config.aclsExclude().matches(acl), this::isWritable);
+    }
+
+    /** A topic that has failed over, from any mirror, or that was created on the destination, is no longer the source's to control. */
+    private boolean isWritable(String name) {
+        return mirror.cluster()
+                .topic(name)
+                .filter(topic -> topic.mirror() == null || topic.desired() == Desired.STOPPED)
+                .isPresent();
     }
 
     private Set<Acl> syncable(Set<Acl> acls) {
@@ -163,7 +165,7 @@ final class AclSync {
                     + Texts.named(plan.excludedDenies(), Acl::toString));
         }
         if (!plan.stale().isEmpty()) {
-            differences.add("ACLs deleted on the source are kept, because of the ACL filters or a stopped topic: "
+            differences.add("ACLs deleted on the source are kept, because of the ACL filters or a writable topic:  "
                     + Texts.named(plan.stale(), Acl::toString));
         }
         return List.copyOf(differences);

@@ -1,5 +1,8 @@
 package io.kagami.mirror.runtime;
 
+import org.apache.kafka.common.Uuid;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.core.Desired;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -89,8 +92,19 @@ class AclSimulationTest {
         assertThat(synced).containsExactlyInAnyOrder(READER, FENCE, WIDE);
     }
 
-    @Test
-    void aDenyStaysWhileAKeptAllowNeedsIt() {
+    @ParameterizedTest
+    @CsvSource({"other,STOPPED,false", ",,false", "other,MIRRORING,true"})
+    void aTopicOfAnotherMirrorOrOfNoneFollowsTheSourceOnlyWhileItIsMirrored(String mirror, Desired desired, boolean follows) {
+        start(READER);
+        world.broker.topics.put("orders", new LocalTopic("orders", new Uuid(5, 5), 0, mirror, desired, Uuid.ZERO_UUID, 0, Set.of()));
+        Acl fence = acl("orders", "app", AclPermissionType.DENY);
+        Acl grant = acl("orders", "nobody", AclPermissionType.ALLOW);
+        onSource(READER, fence, grant);
+        world.run(ROUND_MS);
+        assertThat(synced).isEqualTo(follows ? Set.of(READER, fence, grant) : Set.of(READER));
+    }
+
+    @Test void aDenyStaysWhileAKeptAllowNeedsIt() {
         Acl deny = acl("*", "alice", AclPermissionType.DENY);
         start(READER, deny, WIDE);
         drain("t0");

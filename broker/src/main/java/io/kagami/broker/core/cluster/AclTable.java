@@ -111,10 +111,11 @@ public final class AclTable {
         return table;
     }
 
-    /** The ACLs of a deleted mirror become manual ones: clients that failed over still need them. */
+    /** ACLs that only the deleted mirror owns become manual, because clients that failed over need them. The others follow their other owners. */
     AclTable withoutMirror(String mirror) {
         List<Acl> owned = List.copyOf(ownedBy(mirror));
-        return apply(new AclsChanged(MANUAL, owned, List.of())).apply(new AclsChanged(mirror, List.of(), owned));
+        List<Acl> orphans = owned.stream().filter(acl -> owners(acl).size() == 1).toList();
+        return apply(new AclsChanged(MANUAL, orphans, List.of())).apply(new AclsChanged(mirror, List.of(), owned));
     }
 
     AclTable withOwners(Acl acl, Collection<String> owners) {

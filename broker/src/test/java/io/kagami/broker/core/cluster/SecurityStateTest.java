@@ -46,6 +46,9 @@ class SecurityStateTest {
         "+a -b, a",
         "+a +b -manual, ''",
         "+a !a, manual",
+        "+a +b !a, b",
+        "+a +b !a -b, ''",
+        "+a +b !a !b, manual",
         "!a +a, ''"
     })
     void anAclLastsWhileItHasAnOwner(String steps, String owners) {
