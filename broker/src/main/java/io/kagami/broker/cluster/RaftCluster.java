@@ -139,20 +139,20 @@ public final class RaftCluster implements Cluster {
         }
     }
 
-    /** The directory id is durable before the Raft group can learn it. */
+    /** The directory id is durable before the Raft group can learn it. A node that has lost its Raft store has forgotten its votes, and gets a new one. */
     private static Identity identify(Path directory, int nodeId, String configured) {
         Identity stored = IdentityFile.read(directory, nodeId);
         ClusterJoin.requireSameCluster(directory, stored.clusterId(), configured, "meta.properties");
-        if (stored.directoryId() != null) {
-            return stored;
-        }
+        boolean unused = stored.directoryId() != null && stored.clusterId() == null;
         Uuid directoryId = FileRaftStore.owner(directory)
                 .map(owner -> new Uuid(
                         owner.directoryId().getMostSignificantBits(),
                         owner.directoryId().getLeastSignificantBits()))
-                .orElseGet(Uuid::randomUuid);
+                .orElseGet(() -> unused ? stored.directoryId() : Uuid.randomUuid());
         Identity completed = new Identity(directoryId, stored.clusterId());
-        IdentityFile.write(directory, nodeId, completed);
+        if (!completed.equals(stored)) {
+IdentityFile.write(directory, nodeId, completed);
+}
         return completed;
     }
 
