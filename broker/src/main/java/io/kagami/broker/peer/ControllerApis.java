@@ -1,5 +1,7 @@
 package io.kagami.broker.peer;
 
+import java.util.Arrays;
+import java.util.Optional;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.net.CloseConnection;
@@ -97,14 +99,14 @@ final class ControllerApis {
         if (own != null && request.clusterId() != null && !own.equals(request.clusterId())) {
             return new NodeMessagesResponse(Errors.INCONSISTENT_CLUSTER_ID.code(), null, own);
         }
-        Kind[] kinds = Kind.values();
-        if (request.kind() < 0 || request.kind() >= kinds.length) {
+        Optional<Kind> kind = Arrays.stream(Kind.values()).filter(each -> each.code() == request.kind()).findFirst();
+if (kind.isEmpty()) {
             return new NodeMessagesResponse(
                     Errors.INVALID_REQUEST.code(),
                     "message kind " + request.kind() + " is unknown; upgrade node " + settings.nodeId(),
                     own);
         }
-        request.messages().forEach(message -> receiver.accept(kinds[request.kind()], Utils.toArray(message)));
+        request.messages().forEach(message -> receiver.accept(kind.get(), Utils.toArray(message)));
         return new NodeMessagesResponse(Errors.NONE.code(), null, own);
     }
 

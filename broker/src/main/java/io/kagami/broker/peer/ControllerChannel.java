@@ -9,10 +9,20 @@ public interface ControllerChannel {
     /** 8 MiB of payload, with room for the sender's own header. */
     int MESSAGE_BYTES_MAX = (8 << 20) + (64 << 10);
 
-    /** Each kind has its own connection, so a snapshot does not delay a heartbeat. The ordinal is sent on the wire. */
+    /** Each kind has its own connection, so a snapshot does not delay a heartbeat. The code is sent on the wire. */
     enum Kind {
-        RAFT,
-        HEARTBEAT
+        RAFT(0),
+        HEARTBEAT(1);
+
+        private final short code;
+
+        Kind(int code) {
+            this.code = (short) code;
+        }
+
+        short code() {
+            return code;
+        }
     }
 
     /**

@@ -130,7 +130,7 @@ final class MessageSender {
 
     private CompletableFuture<Void> deliver() {
         String ownCluster = clusterId.get();
-        NodeMessagesRequest request = new NodeMessagesRequest(ownCluster, (short) kind.ordinal(), takeBatch());
+        NodeMessagesRequest request = new NodeMessagesRequest(ownCluster, kind.code(), takeBatch());
         return connection
                 .send(PrivateMessages.request(PrivateApi.NODE_MESSAGES, request))
                 .thenAccept(reply -> check(reply, ownCluster));
