@@ -137,7 +137,8 @@ final class AclSync {
                 syncable(listed),
                 syncable(local.ownedBy(mirror.name())),
                 acl -> config.aclsInclude().matches(acl)
-                        && !config.aclsExclude().matches(acl), this::isWritable);
+                        && !config.aclsExclude().matches(acl),
+                this::isWritable);
     }
 
     /** A topic that has failed over, from any mirror, or that was created on the destination, is no longer the source's to control. */

@@ -88,10 +88,7 @@ final class QuorumDescription {
     }
 
     private static HostPort parse(String address) {
-        int colon = address.lastIndexOf(':');
-        String host = address.substring(0, colon);
-        return new HostPort(
-                host.startsWith("[") ? host.substring(1, host.length() - 1) : host,
-                Integer.parseInt(address.substring(colon + 1)));
+        var parsed = io.kagami.protocol.client.HostPort.parse(address, -1);
+        return new HostPort(parsed.host(), parsed.port());
     }
 }

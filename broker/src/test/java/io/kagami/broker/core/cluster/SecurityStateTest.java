@@ -79,6 +79,5 @@ class SecurityStateTest {
         assertThat(state.security().credentials()).isEqualTo(Map.of("b", Map.of("m", "y")));
         assertThat(state.security().decoySeed()).isEqualTo("first");
         assertThat(state.security().quotas()).isEqualTo(Map.of(entity, Map.of("k", "1")));
-        
     }
 }
