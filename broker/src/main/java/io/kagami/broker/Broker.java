@@ -220,7 +220,11 @@ public final class Broker implements AutoCloseable {
         missing.set("starting the request handlers");
         Listener controller = config.cluster().controllerListener();
         QuorumHandler quorum = new QuorumHandler(
-                cluster, network::requestController, controller == null ? "" : controller.name(), this::advertised, clock);
+                cluster,
+                network::requestController,
+                controller == null ? "" : controller.name(),
+                this::advertised,
+                clock);
         Handler audited = new MirrorAudit(Apis.of(families(logs, moves, clocks, quorum))::apply, security.audit());
         Handler authorized = security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image) : audited;
         apis.set(new ClientQuotas(authorized, () -> cluster.image().security(), registry));

@@ -40,9 +40,9 @@ final class ClusterMember implements AutoCloseable {
             LongSupplier nowMs,
             BiConsumer<String, Throwable> fatal) {
         if (!cluster.image().brokers().singleNode()) {
-ControllerLink.requireListener(network);
-}
-this.cluster = cluster;
+            ControllerLink.requireListener(network);
+        }
+        this.cluster = cluster;
         this.nowMs = nowMs;
         this.files = new ReplicationFiles(config.metadataDir());
         ClusterConfig settings = config.cluster();

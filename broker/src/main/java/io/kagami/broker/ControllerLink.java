@@ -81,8 +81,9 @@ final class ControllerLink implements QuorumLink {
 
     static void requireListener(ClusterNetwork network) {
         if (network.controllerAddress().isEmpty()) {
-            throw new ConfigFault("This node belongs to a cluster of several nodes, but has no open controller listener."
-                    + " Set controller.listener.names and listeners, and see the warnings above.");
+            throw new ConfigFault(
+                    "This node belongs to a cluster of several nodes, but has no open controller listener."
+                            + " Set controller.listener.names and listeners, and see the warnings above.");
         }
     }
 

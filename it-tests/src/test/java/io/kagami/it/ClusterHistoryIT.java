@@ -33,7 +33,8 @@ class ClusterHistoryIT {
     void whatClientsSawOfAFailingClusterHasNoAnomaly() throws IOException {
         Random random = Seed.random("cluster history");
         int runs = Integer.getInteger("history.runs", Fault.values().length);
-        KagamiCluster cluster = KagamiCluster.stopped("cluster-history", 3, Map.of("group.min.session.timeout.ms", "1000"));
+        KagamiCluster cluster =
+                KagamiCluster.stopped("cluster-history", 3, Map.of("group.min.session.timeout.ms", "1000"));
         try (ClusterLinks links = new ClusterLinks(cluster);
                 cluster) {
             cluster.start();
@@ -49,7 +50,10 @@ class ClusterHistoryIT {
                 awaitProgress(clients);
                 cluster.awaitBrokers();
                 cluster.awaitInSync();
-                HistoryIT.judge(clients.finish(), topic + " (" + fault + ")", cluster.node(1).dir().resolve(topic + ".txt"));
+                HistoryIT.judge(
+                        clients.finish(),
+                        topic + " (" + fault + ")",
+                        cluster.node(1).dir().resolve(topic + ".txt"));
                 cluster.assertReplicasIdentical();
             }
         }
@@ -71,7 +75,8 @@ class ClusterHistoryIT {
             }
             case PAUSE_LEADER -> cluster.node(leader).standStill(FENCED);
             case PAUSE_CONTROLLER -> cluster.node(cluster.quorum().leaderId()).standStill(FENCED);
-            case KILL_CONTROLLER_AND_RESTART_AT_ONCE -> cluster.node(cluster.quorum().leaderId()).kill9();
+            case KILL_CONTROLLER_AND_RESTART_AT_ONCE ->
+                cluster.node(cluster.quorum().leaderId()).kill9();
             case KILL_ALL -> cluster.ids().forEach(id -> cluster.node(id).kill9());
             case ISOLATE_LEADER, CUT_ONE_LINK -> {
                 for (int other : fault == Fault.CUT_ONE_LINK ? others.subList(0, 1) : others) {

@@ -38,8 +38,12 @@ final class ClusterLinks implements AutoCloseable {
     ClusterLinks(KagamiCluster cluster) {
         List<String> voters = new ArrayList<>();
         for (int id : cluster.ids()) {
-            String controller = relay(id, Integer.parseInt(cluster.controllerAddress(id).replaceFirst(".*:", "")));
-            cluster.node(id).configure("advertised.listeners", "PLAINTEXT://" + relay(id, cluster.node(id).port()) + ",CONTROLLER://" + controller);
+            String controller =
+                    relay(id, Integer.parseInt(cluster.controllerAddress(id).replaceFirst(".*:", "")));
+            cluster.node(id)
+                    .configure(
+                            "advertised.listeners",
+                            "PLAINTEXT://" + relay(id, cluster.node(id).port()) + ",CONTROLLER://" + controller);
             voters.add(id + "@" + controller);
         }
         cluster.ids().forEach(id -> cluster.node(id).configure("controller.quorum.voters", String.join(",", voters)));

@@ -1,6 +1,5 @@
 package io.kagami.it;
 
-import java.util.function.Consumer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
@@ -16,6 +15,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -97,7 +97,7 @@ class ExactlyOnceIT {
                     // in the middle of the work, not before or after it
                     Eventually.within(PATIENCE).until(() -> sum(committed(admin)) > before);
                     LockSupport.parkNanos(random.nextInt(200) * 1_000_000L);
-killAndRestart.accept(random);
+                    killAndRestart.accept(random);
                 }
             }
             Map<TopicPartition, Long> ends = new HashMap<>();

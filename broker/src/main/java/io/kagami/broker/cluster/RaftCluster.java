@@ -151,8 +151,8 @@ public final class RaftCluster implements Cluster {
                 .orElseGet(() -> unused ? stored.directoryId() : Uuid.randomUuid());
         Identity completed = new Identity(directoryId, stored.clusterId());
         if (!completed.equals(stored)) {
-IdentityFile.write(directory, nodeId, completed);
-}
+            IdentityFile.write(directory, nodeId, completed);
+        }
         return completed;
     }
 

@@ -209,9 +209,10 @@ public final class ReplicaRole {
         synchronized (this) {
             long nowMs = node.nowMs().getAsLong();
             writes.removeIf(write -> nowMs >= write.deadlineMs() && fail(write.committed(), timedOut(), after));
-            deletions.removeIf(deletion -> (state == null || state.lowestFollowerStart(brokers) >= deletion.startOffset())
-                    ? after.add(() -> deletion.replicated().complete(null))
-                    : (nowMs >= deletion.deadlineMs() && fail(deletion.replicated(), timedOut(), after)));
+            deletions.removeIf(
+                    deletion -> (state == null || state.lowestFollowerStart(brokers) >= deletion.startOffset())
+                            ? after.add(() -> deletion.replicated().complete(null))
+                            : (nowMs >= deletion.deadlineMs() && fail(deletion.replicated(), timedOut(), after)));
         }
         after.forEach(Runnable::run);
     }

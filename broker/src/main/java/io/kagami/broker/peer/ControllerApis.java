@@ -1,7 +1,5 @@
 package io.kagami.broker.peer;
 
-import java.util.Arrays;
-import java.util.Optional;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.net.CloseConnection;
@@ -16,6 +14,8 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Request;
+import java.util.Arrays;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
@@ -99,8 +99,10 @@ final class ControllerApis {
         if (own != null && request.clusterId() != null && !own.equals(request.clusterId())) {
             return new NodeMessagesResponse(Errors.INCONSISTENT_CLUSTER_ID.code(), null, own);
         }
-        Optional<Kind> kind = Arrays.stream(Kind.values()).filter(each -> each.code() == request.kind()).findFirst();
-if (kind.isEmpty()) {
+        Optional<Kind> kind = Arrays.stream(Kind.values())
+                .filter(each -> each.code() == request.kind())
+                .findFirst();
+        if (kind.isEmpty()) {
             return new NodeMessagesResponse(
                     Errors.INVALID_REQUEST.code(),
                     "message kind " + request.kind() + " is unknown; upgrade node " + settings.nodeId(),

@@ -331,7 +331,7 @@ class ClusterNetworkTest {
 
     @Test
     void aSilentPeerTimesOut() throws IOException {
-        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             assertThat(problemOfSending(node(1), "127.0.0.1:" + silent.getLocalPort()))
                     .contains("timed out");
         }

@@ -41,7 +41,7 @@ final class Catalogue {
         rows.add(new PacedRow(PACED_RATE));
         rows.add(new PacedRow(FAST_RATE));
         rows.add(new ClusterRow());
-rows.add(new ConnectionsRow());
+        rows.add(new ConnectionsRow());
         rows.add(new StartRow());
         for (int partitions : List.of(100, 1_000, 10_000)) {
             rows.add(new ScaleRow(partitions, true));

@@ -37,11 +37,27 @@ record ClusterRow() implements Row {
         long records = lab.options().brokerRecords();
         int recordBytes = lab.options().recordBytes();
         try (Trio cluster = Trio.start(system, lab);
-                KafkaProducer<byte[], byte[]> producer = Payloads.producer(cluster.bootstrap(),
-                        Map.of(ProducerConfig.ACKS_CONFIG, "all", ProducerConfig.BATCH_SIZE_CONFIG, Pair.LARGE_BATCH, ProducerConfig.LINGER_MS_CONFIG, 5));
+                KafkaProducer<byte[], byte[]> producer = Payloads.producer(
+                        cluster.bootstrap(),
+                        Map.of(
+                                ProducerConfig.ACKS_CONFIG,
+                                "all",
+                                ProducerConfig.BATCH_SIZE_CONFIG,
+                                Pair.LARGE_BATCH,
+                                ProducerConfig.LINGER_MS_CONFIG,
+                                5));
                 Admin admin = cluster.admin()) {
-            Wait.until("three brokers are active", Duration.ofMinutes(1), Duration.ofMillis(100),
-                    () -> admin.describeCluster().nodes().toCompletionStage().toCompletableFuture().join().size() == Trio.NODES);
+            Wait.until(
+                    "three brokers are active",
+                    Duration.ofMinutes(1),
+                    Duration.ofMillis(100),
+                    () -> admin.describeCluster()
+                                    .nodes()
+                                    .toCompletionStage()
+                                    .toCompletableFuture()
+                                    .join()
+                                    .size()
+                            == Trio.NODES);
             cluster.create(new NewTopic("replicated", Pair.PARTITIONS, (short) Trio.NODES));
             Payloads.send(producer, "replicated", Pair.PARTITIONS, Math.min(WARM_RECORDS, records), recordBytes);
             Machine.settle();
@@ -49,7 +65,8 @@ record ClusterRow() implements Row {
             long began = System.nanoTime();
             Payloads.send(producer, "replicated", Pair.PARTITIONS, records, recordBytes);
             double seconds = Wait.secondsSince(began);
-            Map<String, Double> figures = ProduceRow.figures(records * recordBytes, records, seconds, cluster.sum(ProcessUse::cpuSeconds) - cpu);
+            Map<String, Double> figures = ProduceRow.figures(
+                    records * recordBytes, records, seconds, cluster.sum(ProcessUse::cpuSeconds) - cpu);
             figures.put("peak RSS MiB", cluster.sum(ProcessUse::peakMiB));
             Machine.settle();
             figures.put(OUTAGE, outage(cluster, admin, producer, run % 2 == 0));
@@ -58,15 +75,22 @@ record ClusterRow() implements Row {
     }
 
     /** @param ofController whether the killed node also leads the quorum, so that both systems get the same cases */
-    private static double outage(Trio cluster, Admin admin, KafkaProducer<byte[], byte[]> producer, boolean ofController) throws Exception {
+    private static double outage(
+            Trio cluster, Admin admin, KafkaProducer<byte[], byte[]> producer, boolean ofController) throws Exception {
         int controller = admin.describeMetadataQuorum().quorumInfo().get().leaderId();
         int victim = ofController ? controller : controller % Trio.NODES + 1;
-        int partition = producer.partitionsFor("replicated").stream().filter(each -> each.leader().id() == victim).findFirst().orElseThrow().partition();
-        ProcessHandle process = ProcessHandle.of(cluster.pid().applyAsLong(victim)).orElseThrow();
+        int partition = producer.partitionsFor("replicated").stream()
+                .filter(each -> each.leader().id() == victim)
+                .findFirst()
+                .orElseThrow()
+                .partition();
+        ProcessHandle process =
+                ProcessHandle.of(cluster.pid().applyAsLong(victim)).orElseThrow();
         long began = System.nanoTime();
         process.destroyForcibly();
         process.onExit().get();
-        producer.send(new ProducerRecord<>("replicated", partition, null, new byte[1])).get(1, TimeUnit.MINUTES);
+        producer.send(new ProducerRecord<>("replicated", partition, null, new byte[1]))
+                .get(1, TimeUnit.MINUTES);
         return Wait.secondsSince(began);
     }
 }

@@ -61,7 +61,8 @@ final class KagamiServer implements AutoCloseable {
     }
 
     /** Does not wait, because a node of a new cluster needs the others. */
-    static KagamiServer spawned(Path dir, Options options, String label, String heap, Map<String, String> extra) throws IOException {
+    static KagamiServer spawned(Path dir, Options options, String label, String heap, Map<String, String> extra)
+            throws IOException {
         KagamiServer server = new KagamiServer(Directories.fresh(dir), options, label, heap);
         server.writeConfig(extra);
         server.spawn();
@@ -75,7 +76,8 @@ final class KagamiServer implements AutoCloseable {
         config.put("log.dirs", dir.resolve("data").toString());
         config.put("metrics.listener", "");
         config.put("auto.create.topics.enable", "false");
-        extra.forEach((key, value) -> config.merge(key, value, (own, added) -> key.equals("listeners") ? own + "," + added : added));
+        extra.forEach((key, value) ->
+                config.merge(key, value, (own, added) -> key.equals("listeners") ? own + "," + added : added));
         Files.write(
                 dir.resolve("kagami.properties"),
                 config.entrySet().stream()

@@ -106,7 +106,9 @@ final class Targets {
                 PRODUCE_128,
                 CONSUME,
                 RAW,
-                PACED, ClusterRow.NAME, LAG_SLOW,
+                PACED,
+                ClusterRow.NAME,
+                LAG_SLOW,
                 LAG_FAST,
                 TOPICS,
                 KILL,
@@ -126,8 +128,8 @@ final class Targets {
         longCopies(all);
         longLinks(all);
         brokers(all);
-cluster(all);
-sizes(all);
+        cluster(all);
+        sizes(all);
         return all;
     }
 

@@ -27,8 +27,12 @@ record Trio(String bootstrap, IntToLongFunction pid, Stop stop) implements AutoC
     }
 
     private static Trio kafka(Lab lab) throws IOException {
-        ForkedKafka kafka = ForkedKafka.start(
-                new ForkedKafka.Options(Lab.KAFKA_VERSION, NODES, Directories.fresh(lab.dir("kafka-cluster")), Lab.everyBroker(), Lab.KAFKA_HEAP));
+        ForkedKafka kafka = ForkedKafka.start(new ForkedKafka.Options(
+                Lab.KAFKA_VERSION,
+                NODES,
+                Directories.fresh(lab.dir("kafka-cluster")),
+                Lab.everyBroker(),
+                Lab.KAFKA_HEAP));
         return new Trio(kafka.bootstrap(), node -> kafka.process(node).pid(), () -> {
             IntStream.rangeClosed(1, NODES).filter(kafka::running).forEach(kafka::kill);
             kafka.close();
@@ -37,26 +41,42 @@ record Trio(String bootstrap, IntToLongFunction pid, Stop stop) implements AutoC
     }
 
     private static Trio kagami(Lab lab) throws IOException {
-        List<String> controllers = IntStream.range(0, NODES).mapToObj(i -> "127.0.0.1:" + Ports.free()).toList();
-        String voters = IntStream.range(0, NODES).mapToObj(i -> (i + 1) + "@" + controllers.get(i)).collect(Collectors.joining(","));
+        List<String> controllers = IntStream.range(0, NODES)
+                .mapToObj(i -> "127.0.0.1:" + Ports.free())
+                .toList();
+        String voters = IntStream.range(0, NODES)
+                .mapToObj(i -> (i + 1) + "@" + controllers.get(i))
+                .collect(Collectors.joining(","));
         List<KagamiServer> nodes = new ArrayList<>();
         for (int id = 1; id <= NODES; id++) {
-            nodes.add(KagamiServer.spawned(lab.dir("kagami-node-" + id), lab.options(), "node-" + id, lab.options().heap(), Map.of(
-                    "node.id", Integer.toString(id),
-                    "listeners", "CONTROLLER://" + controllers.get(id - 1),
-                    "controller.listener.names", "CONTROLLER",
-                    "controller.quorum.voters", voters)));
+            nodes.add(KagamiServer.spawned(
+                    lab.dir("kagami-node-" + id),
+                    lab.options(),
+                    "node-" + id,
+                    lab.options().heap(),
+                    Map.of(
+                            "node.id",
+                            Integer.toString(id),
+                            "listeners",
+                            "CONTROLLER://" + controllers.get(id - 1),
+                            "controller.listener.names",
+                            "CONTROLLER",
+                            "controller.quorum.voters",
+                            voters)));
         }
         for (KagamiServer node : nodes) {
             node.awaitServing();
             node.awaitClassDataArchive();
         }
-        return new Trio(nodes.stream().map(KagamiServer::bootstrap).collect(Collectors.joining(",")), node -> nodes.get(node - 1).pid(), () -> {
-            nodes.forEach(node -> kill(node.pid()));
-            for (KagamiServer node : nodes) {
-                node.close();
-            }
-        });
+        return new Trio(
+                nodes.stream().map(KagamiServer::bootstrap).collect(Collectors.joining(",")),
+                node -> nodes.get(node - 1).pid(),
+                () -> {
+                    nodes.forEach(node -> kill(node.pid()));
+                    for (KagamiServer node : nodes) {
+                        node.close();
+                    }
+                });
     }
 
     private static void kill(long pid) {
@@ -74,7 +94,10 @@ record Trio(String bootstrap, IntToLongFunction pid, Stop stop) implements AutoC
 
     /** Adds up a figure of the three processes. */
     double sum(LongToDoubleFunction figure) {
-        return IntStream.rangeClosed(1, NODES).mapToLong(pid).mapToDouble(figure).sum();
+        return IntStream.rangeClosed(1, NODES)
+                .mapToLong(pid)
+                .mapToDouble(figure)
+                .sum();
     }
 
     @Override

@@ -114,7 +114,8 @@ public final class AclTable {
     /** ACLs that only the deleted mirror owns become manual, because clients that failed over need them. The others follow their other owners. */
     AclTable withoutMirror(String mirror) {
         List<Acl> owned = List.copyOf(ownedBy(mirror));
-        List<Acl> orphans = owned.stream().filter(acl -> owners(acl).size() == 1).toList();
+        List<Acl> orphans =
+                owned.stream().filter(acl -> owners(acl).size() == 1).toList();
         return apply(new AclsChanged(MANUAL, orphans, List.of())).apply(new AclsChanged(mirror, List.of(), owned));
     }
 

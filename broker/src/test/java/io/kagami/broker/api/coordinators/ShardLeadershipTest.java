@@ -121,7 +121,8 @@ class ShardLeadershipTest {
         CompletableFuture<Void> queued = new CompletableFuture<>();
         offsets.partition().loop().execute(() -> {
             queued.join();
-            offsets.tenure += 2;
+            int later = offsets.tenure + 2;
+            offsets.tenure = later;
         });
         CompletableFuture<Errors> commit = submitCommit(1);
         queued.complete(null);
