@@ -2,7 +2,6 @@ package io.kagami.broker.peer;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import java.util.function.BiFunction;
 import io.kagami.broker.net.CloseConnection;
 import io.kagami.broker.net.ErrorResponses;
 import io.kagami.broker.net.Session;
@@ -15,10 +14,13 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Request;
+import java.util.Arrays;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -40,7 +42,8 @@ final class ControllerApis {
     private final PeerSettings settings;
     private final Supplier<String> clusterId;
     private final BiConsumer<Kind, byte[]> receiver;
-    private final AtomicReference<BiFunction<Request, Session, CompletionStage<ApiMessage>>> admin = new AtomicReference<>();
+    private final AtomicReference<BiFunction<Request, Session, CompletionStage<ApiMessage>>> admin =
+            new AtomicReference<>();
 
     ControllerApis(PeerSettings settings, Supplier<String> clusterId, BiConsumer<Kind, byte[]> receiver) {
         this.settings = settings;
@@ -96,14 +99,16 @@ final class ControllerApis {
         if (own != null && request.clusterId() != null && !own.equals(request.clusterId())) {
             return new NodeMessagesResponse(Errors.INCONSISTENT_CLUSTER_ID.code(), null, own);
         }
-        Kind[] kinds = Kind.values();
-        if (request.kind() < 0 || request.kind() >= kinds.length) {
+        Optional<Kind> kind = Arrays.stream(Kind.values())
+                .filter(each -> each.code() == request.kind())
+                .findFirst();
+        if (kind.isEmpty()) {
             return new NodeMessagesResponse(
                     Errors.INVALID_REQUEST.code(),
                     "message kind " + request.kind() + " is unknown; upgrade node " + settings.nodeId(),
                     own);
         }
-        request.messages().forEach(message -> receiver.accept(kinds[request.kind()], Utils.toArray(message)));
+        request.messages().forEach(message -> receiver.accept(kind.get(), Utils.toArray(message)));
         return new NodeMessagesResponse(Errors.NONE.code(), null, own);
     }
 

@@ -1,25 +1,25 @@
 package io.kagami.broker.peer;
 
-import org.apache.kafka.common.protocol.ApiMessage;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CompletableFuture;
-import io.kagami.protocol.client.HostPort;
-import io.kagami.protocol.client.NettyConnection;
 import io.kagami.broker.peer.PeerProblems.Problem;
 import io.kagami.protocol.client.AdvertisedHosts;
 import io.kagami.protocol.client.ClientOptions;
+import io.kagami.protocol.client.HostPort;
+import io.kagami.protocol.client.NettyConnection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Routes outgoing messages to one {@link ControllerLink} per address and kind, and incoming ones to their receivers. */
+/** Routes outgoing messages to one {@link MessageSender} per address and kind, and incoming ones to their receivers. */
 final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NettyControllerChannel.class);
 
@@ -37,7 +37,7 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
     private final Supplier<String> clusterId;
     private final LazyEventLoops loops = new LazyEventLoops(1, "controller-client");
     private final PeerProblems problems = new PeerProblems(System::nanoTime);
-    private final Map<Route, ControllerLink> links = new ConcurrentHashMap<>();
+    private final Map<Route, MessageSender> senders = new ConcurrentHashMap<>();
     private final Map<Kind, Consumer<byte[]>> receivers = new ConcurrentHashMap<>();
 
     NettyControllerChannel(PeerSettings settings, Supplier<String> clusterId) {
@@ -67,9 +67,9 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
                     "a message of " + message.length + " bytes exceeds the limit of " + MESSAGE_BYTES_MAX);
         }
         try {
-            links.computeIfAbsent(
+            senders.computeIfAbsent(
                             new Route(address, kind),
-                            route -> new ControllerLink(
+                            route -> new MessageSender(
                                     address, kind, options, loops.get().next(), clusterId, problems))
                     .offer(message);
         } catch (RejectedExecutionException e) {
@@ -81,7 +81,8 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
     CompletionStage<ApiMessage> request(String address, ApiMessage request) {
         try {
             return NettyConnection.connect(requestOptions, HostPort.parse(address, -1), loops.get())
-                    .thenCompose(connection -> connection.send(request).whenComplete((reply, failure) -> connection.close()))
+                    .thenCompose(
+                            connection -> connection.send(request).whenComplete((reply, failure) -> connection.close()))
                     .thenApply(reply -> {
                         try (reply) {
                             return reply.body();

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kagami.mirror.AclRules;
 import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclMessages;
@@ -15,6 +17,7 @@ import io.kagami.protocol.acl.AclResource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
@@ -87,6 +90,20 @@ class AclSimulationTest {
         onSource(FENCE, WIDE);
         world.run(ROUND_MS);
         assertThat(synced).containsExactlyInAnyOrder(READER, FENCE, WIDE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"other,STOPPED,false", ",,false", "other,MIRRORING,true"})
+    void aTopicOfAnotherMirrorOrOfNoneFollowsTheSourceOnlyWhileItIsMirrored(
+            String mirror, Desired desired, boolean follows) {
+        start(READER);
+        world.broker.topics.put(
+                "orders", new LocalTopic("orders", new Uuid(5, 5), 0, mirror, desired, Uuid.ZERO_UUID, 0, Set.of()));
+        Acl fence = acl("orders", "app", AclPermissionType.DENY);
+        Acl grant = acl("orders", "nobody", AclPermissionType.ALLOW);
+        onSource(READER, fence, grant);
+        world.run(ROUND_MS);
+        assertThat(synced).isEqualTo(follows ? Set.of(READER, fence, grant) : Set.of(READER));
     }
 
     @Test

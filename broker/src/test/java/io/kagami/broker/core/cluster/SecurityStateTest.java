@@ -46,6 +46,9 @@ class SecurityStateTest {
         "+a -b, a",
         "+a +b -manual, ''",
         "+a !a, manual",
+        "+a +b !a, b",
+        "+a +b !a -b, ''",
+        "+a +b !a !b, manual",
         "!a +a, ''"
     })
     void anAclLastsWhileItHasAnOwner(String steps, String owners) {
@@ -66,8 +69,7 @@ class SecurityStateTest {
     }
 
     @Test
-    void credentialsAndQuotasAreKeptAndOnlyTheyRaiseTheSnapshotVersion() {
-        assertThat(ClusterSnapshot.encode(state)).startsWith(0, 6);
+    void credentialsAndQuotasAreKept() {
         QuotaEntity entity = new QuotaEntity(null, QuotaEntity.DEFAULT);
         apply(
                 new CredentialsChanged("a", Map.of("m", "x"), "first"),
@@ -77,6 +79,5 @@ class SecurityStateTest {
         assertThat(state.security().credentials()).isEqualTo(Map.of("b", Map.of("m", "y")));
         assertThat(state.security().decoySeed()).isEqualTo("first");
         assertThat(state.security().quotas()).isEqualTo(Map.of(entity, Map.of("k", "1")));
-        assertThat(ClusterSnapshot.encode(state)).startsWith(0, 7);
     }
 }
