@@ -122,7 +122,7 @@ class ClusterErrorsIT {
             assertThatThrownBy(() -> Fill.get(admin.describeMetadataQuorum().quorumInfo()))
                     .hasMessageContainingAll(message);
             assertThatThrownBy(() -> Fill.get(admin.deleteTopics(List.of(TOPIC)).all()))
-                    .hasStackTraceContaining("has no leader");
+                    .hasMessageContainingAll(message);
         }
     }
 }

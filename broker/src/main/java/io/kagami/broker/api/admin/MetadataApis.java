@@ -32,29 +32,17 @@ public final class MetadataApis {
                 Map.entry(ApiKeys.METADATA.id, metadata::metadata),
                 Map.entry(ApiKeys.DESCRIBE_CLUSTER.id, metadata::describeCluster),
                 Map.entry(ApiKeys.DESCRIBE_TOPIC_PARTITIONS.id, metadata::describeTopicPartitions),
-                Map.entry(ApiKeys.CREATE_TOPICS.id, upToDate(cluster, topics::create)),
-                Map.entry(ApiKeys.DELETE_TOPICS.id, upToDate(cluster, topics::delete)),
-                Map.entry(ApiKeys.CREATE_PARTITIONS.id, upToDate(cluster, growth::create)),
+                Map.entry(ApiKeys.CREATE_TOPICS.id, new BarrierHandler(cluster, topics::create)),
+                Map.entry(ApiKeys.DELETE_TOPICS.id, new BarrierHandler(cluster, topics::delete)),
+                Map.entry(ApiKeys.CREATE_PARTITIONS.id, new BarrierHandler(cluster, growth::create)),
                 Map.entry(ApiKeys.DESCRIBE_CONFIGS.id, configs::describe),
                 Map.entry(ApiKeys.LIST_CONFIG_RESOURCES.id, configs::list),
-                Map.entry(ApiKeys.ALTER_CONFIGS.id, upToDate(cluster, alterations::alter)),
-                Map.entry(ApiKeys.INCREMENTAL_ALTER_CONFIGS.id, upToDate(cluster, alterations::alterIncrementally)),
-                Map.entry(ApiKeys.ELECT_LEADERS.id, upToDate(cluster, new ElectLeadersHandler(cluster))),
-                Map.entry(ApiKeys.ALTER_PARTITION_REASSIGNMENTS.id, upToDate(cluster, reassignments::alter)),
-                Map.entry(ApiKeys.LIST_PARTITION_REASSIGNMENTS.id, upToDate(cluster, reassignments::list)),
+                Map.entry(ApiKeys.ALTER_CONFIGS.id, new BarrierHandler(cluster, alterations::alter)),
+                Map.entry(ApiKeys.INCREMENTAL_ALTER_CONFIGS.id, new BarrierHandler(cluster, alterations::alterIncrementally)),
+                Map.entry(ApiKeys.ELECT_LEADERS.id, new BarrierHandler(cluster, new ElectLeadersHandler(cluster))),
+                Map.entry(ApiKeys.ALTER_PARTITION_REASSIGNMENTS.id, new BarrierHandler(cluster, reassignments::alter)),
+                Map.entry(ApiKeys.LIST_PARTITION_REASSIGNMENTS.id, new BarrierHandler(cluster, reassignments::list)),
                 Map.entry(ApiKeys.UPDATE_FEATURES.id, features::updateFeatures),
                 Map.entry(ApiKeys.UNREGISTER_BROKER.id, new UnregisterBrokerHandler(cluster)));
-    }
-
-    /**
-     * Kafka's controller handles these requests, so they see every earlier change, whichever broker took it. Without a quorum the handler
-     * runs on the local image: what is local still works, and a proposal reports the lost quorum.
-     */
-    private static Handler upToDate(Cluster cluster, Handler handler) {
-        return (request, session) -> cluster.image().brokers().singleNode()
-                ? handler.handle(request, session)
-                : cluster.barrier()
-                        .handle((image, failure) -> handler.handle(request, session))
-                        .thenCompose(response -> response);
     }
 }
