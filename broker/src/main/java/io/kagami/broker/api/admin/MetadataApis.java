@@ -38,7 +38,9 @@ public final class MetadataApis {
                 Map.entry(ApiKeys.DESCRIBE_CONFIGS.id, configs::describe),
                 Map.entry(ApiKeys.LIST_CONFIG_RESOURCES.id, configs::list),
                 Map.entry(ApiKeys.ALTER_CONFIGS.id, new BarrierHandler(cluster, alterations::alter)),
-                Map.entry(ApiKeys.INCREMENTAL_ALTER_CONFIGS.id, new BarrierHandler(cluster, alterations::alterIncrementally)),
+                Map.entry(
+                        ApiKeys.INCREMENTAL_ALTER_CONFIGS.id,
+                        new BarrierHandler(cluster, alterations::alterIncrementally)),
                 Map.entry(ApiKeys.ELECT_LEADERS.id, new BarrierHandler(cluster, new ElectLeadersHandler(cluster))),
                 Map.entry(ApiKeys.ALTER_PARTITION_REASSIGNMENTS.id, new BarrierHandler(cluster, reassignments::alter)),
                 Map.entry(ApiKeys.LIST_PARTITION_REASSIGNMENTS.id, new BarrierHandler(cluster, reassignments::list)),
