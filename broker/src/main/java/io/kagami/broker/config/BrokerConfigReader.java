@@ -286,7 +286,8 @@ public final class BrokerConfigReader {
         Map<String, BrokerSetting> all = new HashMap<>();
         for (BrokerKey key : BrokerKey.values()) {
             String inFile = entries.containsKey(key.key()) ? text(key) : null;
-            String fallback = key.defaultValue().isEmpty() ? null : key.defaultValue();
+            // Kafka describes an unset authorizer as an empty string.
+String fallback = key.defaultValue().isEmpty() && key != BrokerKey.AUTHORIZER ? null : key.defaultValue();
             all.put(key.key(), new BrokerSetting(inFile, fallback, key.rule().type(), key.doc(), key.dynamic()));
         }
         entries.forEach((key, entry) -> ListenerKey.Name.parse(key)
