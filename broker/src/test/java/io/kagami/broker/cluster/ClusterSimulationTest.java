@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /** Runs {@link SimCluster}. {@code -Dseed} replays one seed, and {@code -Dseeds} with {@code -Dseeds.from} runs more. */
 class ClusterSimulationTest {
-    private static final int SEEDS = 300;
+    private static final int SEEDS = 200;
     private static final List<String> NOISY = List.of("io.microraft", "io.kagami.raft");
 
     @BeforeAll

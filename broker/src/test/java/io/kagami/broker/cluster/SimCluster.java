@@ -168,7 +168,7 @@ final class SimCluster {
         int kind = random.nextInt(3);
         if (kind == 0 && replica != null) {
             replica.offline = true;
-            replica.log.truncateTo(Math.max(0, replica.log.endOffset() - random.nextInt(20)));
+            replica.log.damagedFrom = Math.max(0, replica.log.endOffset() - random.nextInt(20));
             return;
         }
         if (kind == 1) {

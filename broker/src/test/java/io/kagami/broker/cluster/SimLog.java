@@ -15,6 +15,15 @@ final class SimLog implements LogView {
 
     final List<Batch> batches = new ArrayList<>();
 
+    /** After a storage fault, recovery finds nothing from this offset on. */
+    long damagedFrom = Long.MAX_VALUE;
+
+    SimLog recovered() {
+        truncateTo(damagedFrom);
+        damagedFrom = Long.MAX_VALUE;
+        return this;
+    }
+
     void truncateTo(long endOffset) {
         batches.subList((int) Math.min(endOffset, batches.size()), batches.size())
                 .clear();

@@ -36,7 +36,7 @@ final class SimReplica {
         this.world = world;
         this.broker = broker;
         this.id = id;
-        this.log = log;
+        this.log = log.recovered();
         this.state = new ReplicaState(id, broker.id, Watermarks.ZERO, log.endOffset(), log.endOffset());
     }
 
@@ -56,8 +56,7 @@ final class SimReplica {
     void work() {
         if (offline) {
             if (image.offline().contains(broker.id)) {
-                offline = false;
-                state.replaced(0, log.endOffset(), log.endOffset());
+                offline = false; state.replaced(0, log.recovered().endOffset(), log.endOffset());
             }
         } else if (state.leads()) {
             if (world.producing && world.random.nextInt(3) == 0) {
@@ -136,9 +135,7 @@ final class SimReplica {
         });
     }
 
-    void audit() {
-        if (!offline) {
-            world.auditor.check(broker.id, this);
-        }
+    private void audit() {
+        world.auditor.check(broker.id, this);
     }
 }

@@ -89,7 +89,10 @@ final class ChunkedMap<K, V> extends AbstractMap<K, V> {
 
         @Override
         public boolean hasNext() {
-            while (!inChunk.hasNext() && nextChunk < CHUNKS) {
+            while (size > 0 && !inChunk.hasNext() && nextChunk < CHUNKS) {
+                while (nextChunk < CHUNKS - 1 && chunks[nextChunk].isEmpty()) {
+                    nextChunk++;
+                }
                 inChunk = chunks[nextChunk++].entrySet().iterator();
             }
             return inChunk.hasNext();

@@ -117,12 +117,9 @@ final class PartitionChange {
         uncleanAllowed = true;
     }
 
-    /** {@link ReplicationRules#checkReassignment} has accepted the target. */
-    void reassign(List<Integer> target) {
-        if (target.isEmpty()) {
-            restrictTo(minus(replicas, adding));
-            return;
-        }
+    /** {@link ReplicationRules#checkReassignment} has accepted the target. An empty one cancels the reassignment. */
+    void reassign(List<Integer> wanted) {
+        List<Integer> target = wanted.isEmpty() ? minus(replicas, adding) : wanted;
         // Replicas of a superseded reassignment may hold the only copy, so they stay until the new one completes.
         adding = plus(adding, minus(target, replicas));
         removing = minus(replicas, target);
@@ -139,7 +136,7 @@ final class PartitionChange {
         if (!standalone) {
             replaceIsr(replicasThat(id -> isr.contains(id) && available(id)));
             List<Integer> target = minus(replicas, removing);
-            if ((!adding.isEmpty() || !removing.isEmpty()) && isr.containsAll(target)) {
+            if ((!adding.isEmpty() || !removing.isEmpty()) && mayComplete(target)) {
                 restrictTo(target);
             }
             if (!isr.contains(leader)) {
@@ -166,6 +163,14 @@ final class PartitionChange {
                 lastKnownElr,
                 offline,
                 logEnds);
+    }
+
+    /** A cancellation need not wait for every original replica, but must not drop a copy that counts towards the minimum ISR. */
+    private boolean mayComplete(List<Integer> target) {
+        List<Integer> lagging = minus(target, isr);
+        boolean cancelled = adding.containsAll(removing) && removing.containsAll(adding);
+        boolean dropsCopy = removing.stream().anyMatch(id -> isr.contains(id) || elr.contains(id) || lastKnownElr.contains(id));
+        return lagging.isEmpty() || (cancelled && (!dropsCopy || target.size() - lagging.size() >= policy.minIsr(target.size())));
     }
 
     private void restrictTo(List<Integer> remaining) {

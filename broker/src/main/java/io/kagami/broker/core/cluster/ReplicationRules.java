@@ -126,17 +126,7 @@ public final class ReplicationRules {
                             "Topic '" + topic + "' holds the state of mirrors, which stays on its node.")
                     : checkReplicas(image, reassignment.target());
         }
-        if (!partition.reassigning()) {
-            return refuse(Errors.NO_REASSIGNMENT_IN_PROGRESS, Errors.NO_REASSIGNMENT_IN_PROGRESS.message());
-        }
-        Stream<Integer> complete = partition.isr().isEmpty()
-                ? Stream.concat(partition.elr().stream(), partition.lastKnownElr().stream())
-                : partition.isr().stream();
-        return complete.allMatch(partition.adding()::contains)
-                ? refuse(
-                        Errors.INVALID_REPLICA_ASSIGNMENT,
-                        "The reassignment cannot be cancelled, because none of the original replicas is in sync. Wait until one has caught up.")
-                : Optional.empty();
+        return partition.reassigning() ? Optional.empty() : refuse(Errors.NO_REASSIGNMENT_IN_PROGRESS, Errors.NO_REASSIGNMENT_IN_PROGRESS.message());
     }
 
     /** Mirrors keep their state in local logs, so they cannot run on several nodes. */
