@@ -159,7 +159,8 @@ final class SimCluster {
     }
 
     private void destroyData(SimBroker broker, PartitionId partition) {
-        if (damaged >= 0 && damaged != broker.id) {
+        // A node opens its logs after it has registered. Until then, a clean shutdown has left them flushed.
+if (broker.epoch < 0 || (damaged >= 0 && damaged != broker.id)) {
             return;
         }
         damaged = broker.id;
