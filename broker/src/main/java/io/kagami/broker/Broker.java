@@ -411,7 +411,7 @@ public final class Broker implements AutoCloseable {
                 AdvertisedHosts.of(
                         wanted.sourceHosts(),
                         bound.values().stream().map(InetSocketAddress::getPort).toList()),
-                live.now().shown().get("mirror.num.replica.fetchers").inFile() == null);
+                !live.isSet("mirror.num.replica.fetchers"));
     }
 
     private GroupOptions groupOptions() {

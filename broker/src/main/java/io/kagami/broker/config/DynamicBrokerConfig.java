@@ -24,6 +24,8 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
     private final List<Consumer<BrokerConfig>> followers = new ArrayList<>();
     private Map<String, String> changed = Map.of();
     private volatile BrokerConfig now;
+    /** The dynamic keys that {@link #now} reflects. */
+    private volatile Set<String> applied = Set.of();
 
     public DynamicBrokerConfig(BrokerConfig file) {
         this.file = file;
@@ -58,6 +60,7 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
         changed = wanted;
         try {
             now = BrokerConfigReader.withDynamic(file, wanted);
+            applied = Set.copyOf(wanted.keySet());
         } catch (ConfigFault e) {
             LOG.error("Ignoring invalid dynamic broker configs: {}", e.getMessage());
             return;
@@ -70,6 +73,11 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
                 .addKeyValue("withoutEffect", idle)
                 .log("Applied dynamic broker configs");
         followers.forEach(each -> each.accept(now));
+    }
+
+    /** Whether an operator has set this dynamic broker key: in the server file, cluster-wide or for this broker. */
+    public boolean isSet(String key) {
+        return applied.contains(key) || file.shown().get(key).inFile() != null;
     }
 
     @Override

@@ -63,6 +63,18 @@ class DynamicBrokerConfigTest {
         assertThat(rescued.now().cleaning().threads()).isEqualTo(2);
     }
 
+    @ParameterizedTest
+    @CsvSource({"'', true", "1, true", "2, false"})
+    void aKeyIsSetByTheFileOrByADynamicConfigOfThisBroker(String broker, boolean set) {
+        String fetchers = "mirror.num.replica.fetchers";
+        assertThat(live.isSet("log.cleaner.threads")).isTrue();
+        assertThat(live.isSet(fetchers)).isFalse();
+        change(broker, Map.of(fetchers, "1"));
+        assertThat(live.isSet(fetchers)).isEqualTo(set);
+        change(broker, java.util.Collections.singletonMap(fetchers, null));
+        assertThat(live.isSet(fetchers)).isFalse();
+    }
+
     @Test
     void whatTheFileAloneSaysIsNotChanged() {
         change("1", Map.of("num.partitions", "9", "nonsense", "9"));
