@@ -71,6 +71,10 @@ public final class LinkWindow {
         return requests;
     }
 
+    public int inFlight() {
+        return inFlight;
+    }
+
     public boolean isIdle() {
         return inFlight == 0;
     }

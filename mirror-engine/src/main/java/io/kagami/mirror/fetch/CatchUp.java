@@ -40,7 +40,7 @@ final class CatchUp {
     private static final long SHARED_WINDOW_MS = 1000;
 
     private static final long WINDOW_MS = 2500;
-    /** A window spends at most a second's throttle divided by this, because the session waits for that debt too. */
+    /** A window spends at most a second's throttle divided by this, so that the rate stays even. */
     private static final int THROTTLE_DIVISOR = 2;
 
     /** The fetcher whose partitions these are. */
@@ -94,7 +94,7 @@ final class CatchUp {
         this.window = window;
         this.owner = owner;
         this.connections = new RangeConnections(mirror, source, session, window, this::pump);
-        this.unappended = new HeldResponses(mirror.executor(), throttle, budget, this::pump);
+        this.unappended = new HeldResponses(mirror.executor(), budget, this::pump);
         budget.joinCatchUp();
     }
 
@@ -150,9 +150,14 @@ final class CatchUp {
             return;
         }
         boolean sent = !owner.isSessionThrottled();
-        while (sent && window.hasRoom() && connections.hasIdle()) {
+        while (sent && window.hasRoom() && throttleHasRoom() && connections.hasIdle()) {
             sent = sendNext();
         }
+    }
+
+    /** Each request yields at least one batch, however small its size limit is. */
+    private boolean throttleHasRoom() {
+        return window.inFlight() * lastDensity.batchBytes() <= (double) throttle.bytesPerSecond() / THROTTLE_DIVISOR;
     }
 
     private long delayMs() {
@@ -219,6 +224,7 @@ final class CatchUp {
                 ranges,
                 size,
                 window.onRequest(mirror.executor().elapsedMs()),
+                throttle.rates(),
                 mirror.executor().nowMs());
         mirror.onLoop(
                 exchange.connection().send(request, version),
@@ -234,7 +240,12 @@ final class CatchUp {
     }
 
     private record Exchange(
-            Connection connection, List<Requested> ranges, int granted, LinkWindow.Ticket ticket, long requestedAtMs) {}
+            Connection connection,
+            List<Requested> ranges,
+            int granted,
+            LinkWindow.Ticket ticket,
+            FetchThrottle.Rates rates,
+            long requestedAtMs) {}
 
     /** Takes one range from each partition in turn, while they fit into one response. */
     private Map<Backlog, Range> nextRanges(int size, boolean onlyUnblocking) {
@@ -267,6 +278,7 @@ final class CatchUp {
         long nowMs = mirror.executor().elapsedMs();
         requestedBytes -= exchange.granted();
         connections.release(exchange.connection());
+        throttle.spend(bytes, exchange.rates());
         ResponseBuffer buffer = unappended.hold(reply, exchange.granted());
         try {
             FetchResponseData body = (FetchResponseData) reply.body();

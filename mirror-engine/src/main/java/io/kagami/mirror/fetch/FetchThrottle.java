@@ -30,15 +30,40 @@ final class FetchThrottle {
         return Math.min(rate.burst(), budget.burst());
     }
 
-    /** How long the next request must wait. */
+    /** The limits under which a request was sent. */
+    record Rates(long mirror, long broker) {}
+
+    Rates rates() {
+        return new Rates(rate.burst(), budget.burst());
+    }
+
+    /** How long the next request of a catch-up must wait. */
     long delayMs() {
         long nowMs = mirror.executor().elapsedMs();
         return Math.max(rate.delayMs(nowMs), budget.delayMs(nowMs));
     }
 
-    void spend(int bytes) {
+    /** How long the next request of a fetch session must wait. */
+    long sessionDelayMs() {
         long nowMs = mirror.executor().elapsedMs();
-        rate.spend(bytes, nowMs);
-        budget.received(bytes, nowMs);
+        return Math.max(rate.sessionDelayMs(nowMs), budget.sessionDelayMs(nowMs));
+    }
+
+    void spend(int bytes, Rates atRequest) {
+        long nowMs = mirror.executor().elapsedMs();
+        rate.spend(rate.cost(bytes, atRequest.mirror()), nowMs);
+        budget.received(budget.cost(bytes, atRequest.broker()), nowMs);
+    }
+
+    void spendInSession(int bytes, Rates atRequest) {
+        long nowMs = mirror.executor().elapsedMs();
+        rate.spendInSession(rate.cost(bytes, atRequest.mirror()), nowMs);
+        budget.receivedInSession(budget.cost(bytes, atRequest.broker()), nowMs);
+    }
+
+    /** See {@link ByteRate#onBacklogFound}. */
+    void onBacklogFound() {
+        rate.onBacklogFound();
+        budget.onBacklogFound();
     }
 }

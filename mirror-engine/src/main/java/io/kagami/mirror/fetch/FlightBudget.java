@@ -39,9 +39,26 @@ public final class FlightBudget {
         return rate.delayMs(nowMs);
     }
 
+    synchronized long sessionDelayMs(long nowMs) {
+        return rate.sessionDelayMs(nowMs);
+    }
+
     /** Charges a response to the throttle. */
     public synchronized void received(long bytes, long nowMs) {
         rate.spend(bytes, nowMs);
+    }
+
+    synchronized void receivedInSession(long bytes, long nowMs) {
+        rate.spendInSession(bytes, nowMs);
+    }
+
+    /** See {@link ByteRate#cost}. */
+    synchronized long cost(long bytes, long bytesPerSecondAtRequest) {
+        return rate.cost(bytes, bytesPerSecondAtRequest);
+    }
+
+    synchronized void onBacklogFound() {
+        rate.onBacklogFound();
     }
 
     /** The largest request that the throttle allows. */

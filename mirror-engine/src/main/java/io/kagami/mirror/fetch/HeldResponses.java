@@ -3,19 +3,17 @@ package io.kagami.mirror.fetch;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.protocol.client.Reply;
 
-/** Charges fetch responses to the throttle and the memory budget, and counts those not yet appended. Used on the mirror's loop only. */
+/** Charges fetch responses to the memory budget, and counts those not yet appended. Used on the mirror's loop only. */
 final class HeldResponses {
     private final MirrorExecutor executor;
-    private final FetchThrottle throttle;
     private final FlightBudget budget;
     private final Runnable onRelease;
     private int count;
     private long bytes;
     private long generation;
 
-    HeldResponses(MirrorExecutor executor, FetchThrottle throttle, FlightBudget budget, Runnable onRelease) {
+    HeldResponses(MirrorExecutor executor, FlightBudget budget, Runnable onRelease) {
         this.executor = executor;
-        this.throttle = throttle;
         this.budget = budget;
         this.onRelease = onRelease;
     }
@@ -23,7 +21,6 @@ final class HeldResponses {
     /** @param granted the bytes that the request took from the budget */
     ResponseBuffer hold(Reply reply, long granted) {
         int size = reply.sizeInBytes();
-        throttle.spend(size);
         budget.settle(granted, size);
         count++;
         bytes += size;

@@ -152,7 +152,7 @@ final class SourceFetcher implements CatchUp.Owner {
         this.node = node;
         this.listener = listener;
         this.connector = new FetchConnector(mirror.executor(), source, node, this::onRoundTrip);
-        this.unappended = new HeldResponses(mirror.executor(), throttle, budget, this::pump);
+        this.unappended = new HeldResponses(mirror.executor(), budget, this::pump);
         this.versionMax = source.fetchVersionMax();
         budget.join();
     }
@@ -334,6 +334,7 @@ final class SourceFetcher implements CatchUp.Owner {
             session.remove(part.sourceKey());
             part.assignment().onLeftSession();
             catchUp.add(part, position, version);
+            throttle.onBacklogFound();
         });
     }
 
@@ -418,7 +419,7 @@ final class SourceFetcher implements CatchUp.Owner {
             }
         }
         long nowMs = mirror.executor().elapsedMs();
-        long wait = throttle.delayMs();
+        long wait = throttle.sessionDelayMs();
         if (wait > 0) {
             slowedBy = FetchThrottle.OWN_THROTTLE;
             pauseFor(Math.min(wait, FetchThrottle.PAUSE_MAX_MS));
@@ -450,11 +451,13 @@ final class SourceFetcher implements CatchUp.Owner {
         inFlight = true;
         requestedAtMs = mirror.executor().nowMs();
         Connection used = connection;
+        FetchThrottle.Rates rates = throttle.rates();
         int timeoutMs = mirror.config().fetchTimeoutMs();
         mirror.onLoop(
                 used.send(request, version),
                 reply -> {
                     size.answered(reply.sizeInBytes(), mirror.executor().elapsedMs() - nowMs, timeoutMs);
+                    throttle.spendInSession(reply.sizeInBytes(), rates);
                     onResponse(used, plan, granted, nowMs, reply);
                 },
                 failure -> {

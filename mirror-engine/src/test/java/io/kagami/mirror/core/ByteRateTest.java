@@ -49,6 +49,39 @@ class ByteRateTest {
     }
 
     @Test
+    void aSessionWaitsOnlyForItsOwnBytesAndLeavesAFifthToPayTheDebt() {
+        ByteRate rate = new ByteRate(1000);
+        rate.spend(11_000, 0);
+        assertThat(rate.delayMs(0)).isBetween(10_000L, 10_001L);
+        assertThat(rate.sessionDelayMs(0)).isZero();
+        long now = 0;
+        while (rate.delayMs(now) > 0) {
+            rate.spendInSession(100, now);
+            now += rate.sessionDelayMs(now);
+        }
+        assertThat(now).isBetween(50_000L, 56_000L);
+    }
+
+    @Test
+    void aSessionWithoutABacklogGetsTheWholeRate() {
+        ByteRate rate = new ByteRate(1000);
+        rate.spendInSession(11_000, 0);
+        assertThat(rate.sessionDelayMs(0)).isBetween(10_000L, 10_001L);
+        rate.onBacklogFound();
+        assertThat(rate.sessionDelayMs(0)).isBetween(1250L, 1251L);
+        assertThat(rate.delayMs(0)).isBetween(10_000L, 10_001L);
+    }
+
+    @Test
+    void aResponseThatWasRequestedAtAHigherRateCostsItsTimeAtThatRate() {
+        ByteRate rate = new ByteRate(1000);
+        assertThat(rate.cost(20_000_000, ByteRate.UNLIMITED)).isZero();
+        assertThat(rate.cost(5000, 10_000)).isEqualTo(500);
+        assertThat(rate.cost(5000, 1000)).isEqualTo(5000);
+        assertThat(rate.cost(5000, 10)).isEqualTo(5000);
+    }
+
+    @Test
     void withoutALimitNothingWaits() {
         ByteRate rate = new ByteRate(ByteRate.UNLIMITED);
         rate.spend(Long.MAX_VALUE, 1);
