@@ -88,11 +88,20 @@ public final class LinkWindow {
         double wanted = Math.max(
                 Math.max(BYTES_USUAL, BATCHES_PER_REQUEST * batchBytes),
                 bytesPerMs * Math.max(REQUEST_MS, roundTripMs / 4.0));
+        return bounded(wanted, durationMsMax, requests);
+    }
+
+    /** The size of a request that is alone on the link. The larger it is, the less the round trip before it costs. */
+    public int soleRequestBytes(long durationMsMax) {
+        return bounded(BYTES_MAX, durationMsMax, 1);
+    }
+
+    private int bounded(double wanted, long durationMsMax, int concurrent) {
         return (int) Math.max(
                 BYTES_MIN,
                 Math.min(
                         Math.min(wanted, isLong() ? BYTES_MAX : SHORT_LINK_BYTES_MAX),
-                        bytesPerMs * Math.max((double) durationMsMax, 4.0 * roundTripMs) / requests));
+                        bytesPerMs * Math.max((double) durationMsMax, 4.0 * roundTripMs) / concurrent));
     }
 
     public Ticket onRequest(long nowMs) {

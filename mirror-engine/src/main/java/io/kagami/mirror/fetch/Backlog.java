@@ -7,6 +7,7 @@ import io.kagami.mirror.core.FetchSession.Slot;
 import io.kagami.mirror.core.LogDensity;
 import io.kagami.mirror.core.RangePlan;
 import io.kagami.mirror.core.RangePlan.Range;
+import io.kagami.mirror.core.RangeWaste;
 import io.kagami.protocol.records.RecordSlices;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -23,6 +24,7 @@ final class Backlog {
     private final PartitionFetch part;
     private final boolean fenced;
     private final RangePlan<Received> plan = new RangePlan<>();
+    private final RangeWaste waste;
     private Slot position;
     /** Only the first partition of a request is guaranteed a whole batch. */
     private boolean mustLead;
@@ -36,6 +38,7 @@ final class Backlog {
         this.part = part;
         this.position = position;
         this.fenced = fenced;
+        this.waste = new RangeWaste(part.density());
     }
 
     PartitionFetch part() {
@@ -63,14 +66,14 @@ final class Backlog {
         return plan.isEmpty() && position.offset() >= part.sourceEnd();
     }
 
+    /** Whether a range may start only where the previous one has ended. */
+    boolean isSequential() {
+        return !fenced || waste.isSequential();
+    }
+
     Optional<Range> next(int bytesMax, LogDensity guess) {
-        return fenced || plan.isEmpty()
-                ? plan.next(
-                        position.offset(),
-                        part.sourceEnd(),
-                        bytesMax,
-                        part.density().measured() ? part.density() : guess.asGuess())
-                : Optional.empty();
+        LogDensity density = part.density().measured() ? part.density() : guess.asGuess();
+        return plan.next(position.offset(), part.sourceEnd(), bytesMax, density, isSequential());
     }
 
     Requested request(Range range) {
@@ -117,7 +120,7 @@ final class Backlog {
         part.onRangeOffsets(position.leaderEpoch(), data.logStartOffset(), data.highWatermark(), requestedAtMs);
         BatchSpan span = BatchSpan.of(requested.range().offset(), batches, walk);
         buffer.retain();
-        plan.received(requested.range(), span, new Received(span, batches, walk, buffer));
+        plan.received(requested.range(), span, LogDensity.of(walk), new Received(span, batches, walk, buffer));
         return true;
     }
 
@@ -132,14 +135,22 @@ final class Backlog {
                 next = plan.poll(position.offset())) {
             Received range = next.get();
             long offset = position.offset();
+            int receivedBytes = range.batches().remaining();
             try {
                 int overlap = range.span().overlapBytes(range.batches(), offset);
                 if (overlap < 0) {
+                    waste.onRange(receivedBytes, 0, false);
                     continue;
                 }
                 ByteBuffer batches = range.batches().position(range.batches().position() + overlap);
                 Walk walk = overlap == 0 ? range.walk() : BatchWalker.walk(batches, false);
                 owner.append(part, position, batches, walk, range.buffer());
+                // The owner lowers the limit to exclude batches behind an unconfirmed hole.
+                int storedBytes = position.offset() == offset ? 0 : Math.min(walk.validBytes(), batches.remaining());
+                waste.onRange(
+                        receivedBytes,
+                        storedBytes,
+                        storedBytes > 0 && part.density().changed());
             } finally {
                 range.buffer().release();
             }

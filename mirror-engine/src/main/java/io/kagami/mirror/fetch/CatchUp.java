@@ -171,31 +171,42 @@ final class CatchUp {
         return Math.max(quotaMs, throttleMs);
     }
 
-    private int requestBytes() {
+    /** The largest range of a partition that is fetched concurrently, and of one that is fetched sequentially. */
+    private record Sizes(int concurrent, int sequential) {
+        int of(Backlog backlog) {
+            return backlog.isSequential() ? sequential : concurrent;
+        }
+    }
+
+    private Sizes sizes() {
         long durationMs = Math.min(
                 connections.isEmpty() ? SHARED_WINDOW_MS : WINDOW_MS,
                 mirror.config().fetchTimeoutMs() / 8);
         long windowBytesMax = Math.min(throttle.bytesPerSecond() / THROTTLE_DIVISOR, budget.catchUpShare() * 2 / 3);
-        int wanted = Math.min(
-                window.requestBytes(lastDensity.batchBytes(), durationMs),
-                Math.min(
-                        mirror.config().fetch().responseBytes(),
-                        mirror.options().frameBytesMax() / 2));
-        return (int) Math.max(1, Math.min(wanted, windowBytesMax / window.requests()));
+        int responseBytesMax = Math.min(
+                mirror.config().fetch().responseBytes(), mirror.options().frameBytesMax() / 2);
+        long concurrent =
+                Math.min(window.requestBytes(lastDensity.batchBytes(), durationMs), windowBytesMax / window.requests());
+        long sequential = Math.min(window.soleRequestBytes(durationMs), windowBytesMax) / backlogs.size();
+        return new Sizes((int) Math.max(1, Math.min(responseBytesMax, concurrent)), (int)
+                Math.max(1, Math.min(responseBytesMax, Math.max(concurrent, sequential))));
     }
 
     private boolean sendNext() {
-        int size = requestBytes();
+        Sizes sizes = sizes();
+        int largest =
+                backlogs.values().stream().anyMatch(Backlog::isSequential) ? sizes.sequential() : sizes.concurrent();
         // Ranges that wait behind a gap may use up the share. The request that fills the gap must still go out.
-        boolean full = requestedBytes + unappended.bytes() + size
-                > Math.min(budget.catchUpShare(), 3L * window.requests() * size);
+        boolean full = requestedBytes + unappended.bytes() + largest
+                > Math.min(budget.catchUpShare(), 3L * window.requests() * largest);
         if (full) {
             window.onMemoryFull(mirror.executor().elapsedMs());
         }
-        Map<Backlog, Range> chosen = nextRanges(size, full);
+        Map<Backlog, Range> chosen = nextRanges(sizes, full);
         if (chosen.isEmpty()) {
             return false;
         }
+        int size = sizes.of(chosen.keySet().iterator().next());
         if (!budget.tryTake(size)) {
             dropWaitingRanges();
             timer = mirror.executor().after(MEMORY_RETRY_MS, this::pump);
@@ -248,12 +259,13 @@ final class CatchUp {
             long requestedAtMs) {}
 
     /** Takes one range from each partition in turn, while they fit into one response. */
-    private Map<Backlog, Range> nextRanges(int size, boolean onlyUnblocking) {
+    private Map<Backlog, Range> nextRanges(Sizes sizes, boolean onlyUnblocking) {
         Map<Backlog, Range> ranges = new LinkedHashMap<>();
-        int room = size;
+        int room = 0;
         boolean ledByMissed = false;
         for (Backlog backlog : backlogs.values()) {
-            Range range = backlog.next(Math.min(size, mirror.config().rangeBytesMax()), lastDensity)
+            Range range = backlog.next(
+                            Math.min(sizes.of(backlog), mirror.config().rangeBytesMax()), lastDensity)
                     .filter(next -> next.unblocks() || !onlyUnblocking)
                     .orElse(null);
             if (range == null) {
@@ -262,6 +274,7 @@ final class CatchUp {
             // Partitions that a full response left out share a request; each still leads one in the end.
             if (ranges.isEmpty()) {
                 ledByMissed = backlog.mustLead();
+                room = sizes.of(backlog);
             } else if ((backlog.mustLead() && !ledByMissed)
                     || range.expectedBytes() > Math.min(room, range.bytesMax())
                     || ranges.size() == PARTITIONS_PER_REQUEST) {

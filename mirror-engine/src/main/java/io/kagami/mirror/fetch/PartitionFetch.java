@@ -200,8 +200,7 @@ public final class PartitionFetch {
 
     void onValidated(Walk batches) {
         updateSourceEnd(Math.max(sourceEnd, batches.nextOffset()));
-        density =
-                density.observe(batches.nextOffset() - batches.firstOffset(), batches.batches(), batches.validBytes());
+        density = density.observe(batches);
     }
 
     LogDensity density() {

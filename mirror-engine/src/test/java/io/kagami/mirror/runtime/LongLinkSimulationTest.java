@@ -3,9 +3,11 @@ package io.kagami.mirror.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.EngineOptions;
+import io.kagami.mirror.MirrorConfig;
 import io.kagami.mirror.core.Stall;
 import io.kagami.mirror.fetch.FlightBudget;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -95,9 +97,15 @@ class LongLinkSimulationTest {
     void aConfiguredNumberOfFetchersIsALimit() {
         prepare(80, 20, 20);
         createTopic("t0", 1, 200, 0);
-        EngineOptions usual = EngineOptions.DEFAULT;
         world.configs.put("groups.include", "");
-        start(new EngineOptions(
+        start(oneFetcher());
+        assertThat(catchUp()).isGreaterThan(17);
+        assertThat(connectionsMax).isOne();
+    }
+
+    private static EngineOptions oneFetcher() {
+        EngineOptions usual = EngineOptions.DEFAULT;
+        return new EngineOptions(
                 usual.refreshIntervalMs(),
                 1,
                 usual.retry(),
@@ -105,10 +113,148 @@ class LongLinkSimulationTest {
                 usual.frameBytesMax(),
                 usual.bytesPerSecond(),
                 usual.sourceHosts(),
-                false));
-        assertThat(catchUp()).isGreaterThan(17);
+                false);
+    }
+    // F3
+    @Test
+    void aNumberOfFetchersThatIsSetDuringACatchUpClosesTheOtherConnections() {
+        prepare(80, 10, 10);
+        createTopic("t0", 1, 100, 0);
+        world.configs.put("groups.include", "");
+        start(EngineOptions.DEFAULT);
+        world.run(2_000);
+        assertThat(world.client.openConnections()).isGreaterThan(2);
+        world.executor.post(() -> world.mirror.configure(oneFetcher()));
+        world.run(3_000);
+        catchUp();
         assertThat(connectionsMax).isOne();
     }
+    // F2
+    @ParameterizedTest
+    @CsvSource({
+        "mirror, 0, 200000, 200000",
+        "mirror, 0, 2000000, 200000",
+        "mirror, 8000000, 200000, 16000",
+        "broker, 0, 200000, 200000",
+        "mirror, 0, 200000, 2000000"
+    })
+    void aThrottleThatIsLoweredDuringACatchUpSlowsOnlyTheBacklog(String scope, long before, long rate, int batchBytes) {
+        prepare(80, 10, 10);
+        world.configs.put("throttle.rate", before == 0 ? "" : Long.toString(before));
+        SimSourceLog backlog = createTopic("t0", 1, 0, 0).get(0);
+        for (int batch = 0; batch < 200_000_000 / batchBytes; batch++) {
+            backlog.appendLarge(batchBytes);
+        }
+        SimSourceLog small = createTopic("t1", 1, 0, 0).get(0);
+        start(EngineOptions.DEFAULT);
+        world.run(4_000);
+        if (scope.equals("broker")) {
+            world.budget.rate(rate);
+        } else {
+            world.configs.put("throttle.rate", Long.toString(rate));
+        }
+        MirrorConfig config = MirrorConfig.parse(world.configs);
+        world.executor.post(() -> world.mirror.configure(config, () -> world.client));
+        world.run(200);
+        long bytesBefore = world.source.link.bytes();
+        assertThat(longestLagMs(small, 40_000)).isLessThan(1_500);
+        assertThat((world.source.link.bytes() - bytesBefore) / 40.0 / rate)
+                .as("share of the throttle")
+                .isBetween(0.75, 1.1 + batchBytes / 40.0 / rate);
+    }
+
+    @Test
+    void aBacklogOfBatchesAboveTheThrottleDoesNotDelayACaughtUpPartition() {
+        prepare(80, 10, 10);
+        world.configs.put("throttle.rate", "200000");
+        SimSourceLog backlog = createTopic("t0", 1, 0, 0).get(0);
+        for (int batch = 0; batch < 10; batch++) {
+            backlog.appendLarge(3_000_000);
+        }
+        SimSourceLog small = createTopic("t1", 1, 0, 0).get(0);
+        start(EngineOptions.DEFAULT);
+        assertThat(longestLagMs(small, 50_000)).isLessThan(3_000);
+        assertThat(world.source.link.bytes()).isBetween(9_000_000L, 13_000_000L);
+    }
+
+    /** Produces one record at a time to t1, and returns the longest time until one was mirrored. */
+    private long longestLagMs(SimSourceLog log, long durationMs) {
+        long endMs = world.sim.nowMs() + durationMs;
+        long longestMs = 0;
+        while (world.sim.nowMs() < endMs) {
+            long producedAtMs = world.sim.nowMs();
+            log.appendLarge(10);
+            while (world.status("t1").fetch().mirroredEnd() < log.end) {
+                world.run(50);
+            }
+            longestMs = Math.max(longestMs, world.sim.nowMs() - producedAtMs);
+            assertThat(world.status("t1").fetch().lag()).as("reported lag").isNotNegative();
+        }
+        return longestMs;
+    }
+    // F1
+    @ParameterizedTest
+    @CsvSource({"2, 10, 0.7", "10, 10, 0.7", "10, 60, 0.5"})
+    void smallBatchesAfterLargeOnesDoNotSlowTheCatchUp(int cycles, int rate, double shareMin) {
+        prepare(80, rate, rate);
+        SimSourceLog log = createTopic("t0", 1, 0, 0).get(0);
+        for (int cycle = 0; cycle < cycles; cycle++) {
+            appendBatches(log, 10, 6000, 20);
+            appendBatches(log, 8, 1, 600_000);
+            appendBatches(log, 1000, 1, 100);
+            appendBatches(log, 1, 1, 3_000_000);
+            appendBatches(log, 25, 200, 1000);
+        }
+        // A response that ends inside a 3 MB batch wastes that part.
+        assertCatchUp(log, EngineOptions.DEFAULT, shareMin * rate, 1.2);
+    }
+
+    private static void appendBatches(SimSourceLog log, int batches, int records, int recordBytes) {
+        for (int batch = 0; batch < batches; batch++) {
+            log.appendBatch(records, recordBytes);
+        }
+    }
+
+    /** @param linkBytesMax per stored byte */
+    private void assertCatchUp(SimSourceLog log, EngineOptions options, double rateMin, double linkBytesMax) {
+        backlogBytes = log.history.values().stream()
+                .mapToLong(batch -> batch.bytes().length)
+                .sum();
+        start(options);
+        assertThat(catchUp()).as("MB/s").isGreaterThan(rateMin);
+        assertThat((double) world.source.link.bytes() / backlogBytes)
+                .as("bytes on the link per byte stored")
+                .isLessThan(linkBytesMax);
+    }
+    // F4
+    /** @param oddEvery one in this many batches has fewer records, which shifts the offsets of the later ones */
+    @ParameterizedTest
+    @CsvSource({"1, 1.5", "50, 1.8", "1000, 2"})
+    void batchesAboveTheFetchSizeAreNotFetchedTwice(int oddEvery, double rateMin) {
+        prepare(80, 10, 10);
+        world.configs.put("fetch.max.bytes", "65536");
+        SimSourceLog log = createTopic("t0", 1, 0, 0).get(0);
+        for (int batch = 0; batch < 600; batch++) {
+            log.appendBatch(batch % oddEvery == 0 ? 150 + world.sim.random.nextInt(40) : 197, 1000);
+        }
+        assertCatchUp(log, oneFetcher(), rateMin, 1.05);
+    }
+
+    /** @param removedEvery one in this many runs of 18 batches is removed entirely; the others keep about two thirds of their records */
+    @ParameterizedTest
+    @CsvSource({"300, 3, 10, 0.8", "2000, 3, 10, 0.8", "2000, 3, 60, 0.5", "2000, 1000, 60, 0.8"})
+    void aCompactedTopicIsNotFetchedTwice(int batches, int removedEvery, int rate, double shareMin) {
+        prepare(80, rate, rate);
+        world.source.configs.put("t0", Map.of("cleanup.policy", "compact"));
+        SimSourceLog log = createTopic("t0", 1, 0, 0).get(0);
+        for (int batch = 0; batch < batches; batch++) {
+            boolean removed = batch / 18 % removedEvery == removedEvery - 1;
+            log.appendCompacted(390, removed ? 0 : 240 + world.sim.random.nextInt(40), 500);
+        }
+        appendBatches(log, 10, 390, 500);
+        assertCatchUp(log, EngineOptions.DEFAULT, shareMin * rate, 1.05);
+    }
+    // FE
 
     @ParameterizedTest
     @CsvSource({"200, 5, ''", "200, 100, 1000000", "0, 1000, 1000000"})

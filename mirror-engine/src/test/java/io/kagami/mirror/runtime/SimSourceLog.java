@@ -190,6 +190,25 @@ final class SimSourceLog {
         put(new SimpleRecord(sim.nowMs(), null, new byte[bytesOfValue]));
     }
 
+    /** Appends one batch of equal records. */
+    void appendBatch(int records, int bytesOfValue) {
+        SimpleRecord[] batch = new SimpleRecord[records];
+        Arrays.fill(batch, new SimpleRecord(sim.nowMs(), null, new byte[bytesOfValue]));
+        put(batch);
+    }
+
+    /** Appends what the cleaner leaves of a batch with that many offsets: some of its records, or nothing. */
+    void appendCompacted(int offsets, int records, int bytesOfValue) {
+        long next = end + offsets;
+        if (records > 0) {
+            SimpleRecord[] kept = new SimpleRecord[records];
+            Arrays.fill(kept, new SimpleRecord(sim.nowMs(), null, new byte[bytesOfValue]));
+            newest = new Batch(end, next, epoch, spanning(end, next, epoch, kept), newest, null);
+            put(newest);
+        }
+        end = next;
+    }
+
     private void put(SimpleRecord... records) {
         byte[] bytes = bytes(MemoryRecords.withRecords(end, Compression.NONE, epoch, records));
         newest = new Batch(end, end + records.length, epoch, bytes, newest, null);
@@ -311,14 +330,19 @@ final class SimSourceLog {
                 .records()
                 .iterator()
                 .next();
-        SimpleRecord[] kept = {new SimpleRecord(first)};
-        byte[] bytes = bytes(MemoryRecords.withRecords(batch.base, Compression.NONE, batch.epoch, kept));
+        byte[] bytes = spanning(batch.base, batch.next, batch.epoch, new SimpleRecord(first));
+        return new Batch(batch.base, batch.next, batch.epoch, bytes, batch.before, batch.origin);
+    }
+
+    /** Encodes a batch that has fewer records than offsets. */
+    private static byte[] spanning(long base, long next, int epoch, SimpleRecord... kept) {
+        byte[] bytes = bytes(MemoryRecords.withRecords(base, Compression.NONE, epoch, kept));
         ByteBuffer buffer = ByteBuffer.wrap(bytes);
-        buffer.putInt(ATTRIBUTES + 2, (int) (batch.next - 1 - batch.base));
+        buffer.putInt(ATTRIBUTES + 2, (int) (next - 1 - base));
         CRC32C crc = new CRC32C();
         crc.update(bytes, ATTRIBUTES, bytes.length - ATTRIBUTES);
         ByteUtils.writeUnsignedInt(buffer, CRC, crc.getValue());
-        return new Batch(batch.base, batch.next, batch.epoch, bytes, batch.before, batch.origin);
+        return bytes;
     }
 
     /** Largest epoch not above the one asked, and its end; older than all: itself and the start of the oldest, as Kafka does. */
