@@ -34,13 +34,13 @@ class MutantTest {
             mutant(
                     "a drain trusts the partitions that it knows",
                     "A, after a drain",
-                    35,
+                    821,
                     in("mirror/coordinator/DrainRun", "onSource.partitions().size() != parts.size()", "false"),
                     in("mirror/coordinator/DrainRun", "source.partitions(topic.name()) > topic.partitions()", "false")),
             mutant(
                     "checksums of batches are not looked at",
                     "B, every",
-                    2,
+                    5,
                     in(
                             "mirror/fetch/FetchResponseHandler",
                             "BatchWalker.walk(batches, true)",
