@@ -40,7 +40,7 @@ final class CatchUp {
     private static final long SHARED_WINDOW_MS = 1000;
 
     private static final long WINDOW_MS = 2500;
-    /** A window spends at most a second's throttle divided by this, because the session waits for that debt too. */
+    /** A window spends at most a second's throttle divided by this, so that the rate stays even. */
     private static final int THROTTLE_DIVISOR = 2;
 
     /** The fetcher whose partitions these are. */
@@ -94,7 +94,7 @@ final class CatchUp {
         this.window = window;
         this.owner = owner;
         this.connections = new RangeConnections(mirror, source, session, window, this::pump);
-        this.unappended = new HeldResponses(mirror.executor(), throttle, budget, this::pump);
+        this.unappended = new HeldResponses(mirror.executor(), budget, this::pump);
         budget.joinCatchUp();
     }
 
@@ -150,9 +150,14 @@ final class CatchUp {
             return;
         }
         boolean sent = !owner.isSessionThrottled();
-        while (sent && window.hasRoom() && connections.hasIdle()) {
+        while (sent && window.hasRoom() && throttleHasRoom() && connections.hasIdle()) {
             sent = sendNext();
         }
+    }
+
+    /** Each request yields at least one batch, however small its size limit is. */
+    private boolean throttleHasRoom() {
+        return window.inFlight() * lastDensity.batchBytes() <= (double) throttle.bytesPerSecond() / THROTTLE_DIVISOR;
     }
 
     private long delayMs() {
@@ -166,31 +171,42 @@ final class CatchUp {
         return Math.max(quotaMs, throttleMs);
     }
 
-    private int requestBytes() {
+    /** The largest range of a partition that is fetched concurrently, and of one that is fetched sequentially. */
+    private record Sizes(int concurrent, int sequential) {
+        int of(Backlog backlog) {
+            return backlog.isSequential() ? sequential : concurrent;
+        }
+    }
+
+    private Sizes sizes() {
         long durationMs = Math.min(
                 connections.isEmpty() ? SHARED_WINDOW_MS : WINDOW_MS,
                 mirror.config().fetchTimeoutMs() / 8);
         long windowBytesMax = Math.min(throttle.bytesPerSecond() / THROTTLE_DIVISOR, budget.catchUpShare() * 2 / 3);
-        int wanted = Math.min(
-                window.requestBytes(lastDensity.batchBytes(), durationMs),
-                Math.min(
-                        mirror.config().fetch().responseBytes(),
-                        mirror.options().frameBytesMax() / 2));
-        return (int) Math.max(1, Math.min(wanted, windowBytesMax / window.requests()));
+        int responseBytesMax = Math.min(
+                mirror.config().fetch().responseBytes(), mirror.options().frameBytesMax() / 2);
+        long concurrent =
+                Math.min(window.requestBytes(lastDensity.batchBytes(), durationMs), windowBytesMax / window.requests());
+        long sequential = Math.min(window.soleRequestBytes(durationMs), windowBytesMax) / backlogs.size();
+        return new Sizes((int) Math.max(1, Math.min(responseBytesMax, concurrent)), (int)
+                Math.max(1, Math.min(responseBytesMax, Math.max(concurrent, sequential))));
     }
 
     private boolean sendNext() {
-        int size = requestBytes();
+        Sizes sizes = sizes();
+        int largest =
+                backlogs.values().stream().anyMatch(Backlog::isSequential) ? sizes.sequential() : sizes.concurrent();
         // Ranges that wait behind a gap may use up the share. The request that fills the gap must still go out.
-        boolean full = requestedBytes + unappended.bytes() + size
-                > Math.min(budget.catchUpShare(), 3L * window.requests() * size);
+        boolean full = requestedBytes + unappended.bytes() + largest
+                > Math.min(budget.catchUpShare(), 3L * window.requests() * largest);
         if (full) {
             window.onMemoryFull(mirror.executor().elapsedMs());
         }
-        Map<Backlog, Range> chosen = nextRanges(size, full);
+        Map<Backlog, Range> chosen = nextRanges(sizes, full);
         if (chosen.isEmpty()) {
             return false;
         }
+        int size = sizes.of(chosen.keySet().iterator().next());
         if (!budget.tryTake(size)) {
             dropWaitingRanges();
             timer = mirror.executor().after(MEMORY_RETRY_MS, this::pump);
@@ -219,6 +235,7 @@ final class CatchUp {
                 ranges,
                 size,
                 window.onRequest(mirror.executor().elapsedMs()),
+                throttle.rates(),
                 mirror.executor().nowMs());
         mirror.onLoop(
                 exchange.connection().send(request, version),
@@ -234,15 +251,21 @@ final class CatchUp {
     }
 
     private record Exchange(
-            Connection connection, List<Requested> ranges, int granted, LinkWindow.Ticket ticket, long requestedAtMs) {}
+            Connection connection,
+            List<Requested> ranges,
+            int granted,
+            LinkWindow.Ticket ticket,
+            FetchThrottle.Rates rates,
+            long requestedAtMs) {}
 
     /** Takes one range from each partition in turn, while they fit into one response. */
-    private Map<Backlog, Range> nextRanges(int size, boolean onlyUnblocking) {
+    private Map<Backlog, Range> nextRanges(Sizes sizes, boolean onlyUnblocking) {
         Map<Backlog, Range> ranges = new LinkedHashMap<>();
-        int room = size;
+        int room = 0;
         boolean ledByMissed = false;
         for (Backlog backlog : backlogs.values()) {
-            Range range = backlog.next(Math.min(size, mirror.config().rangeBytesMax()), lastDensity)
+            Range range = backlog.next(
+                            Math.min(sizes.of(backlog), mirror.config().rangeBytesMax()), lastDensity)
                     .filter(next -> next.unblocks() || !onlyUnblocking)
                     .orElse(null);
             if (range == null) {
@@ -251,6 +274,7 @@ final class CatchUp {
             // Partitions that a full response left out share a request; each still leads one in the end.
             if (ranges.isEmpty()) {
                 ledByMissed = backlog.mustLead();
+                room = sizes.of(backlog);
             } else if ((backlog.mustLead() && !ledByMissed)
                     || range.expectedBytes() > Math.min(room, range.bytesMax())
                     || ranges.size() == PARTITIONS_PER_REQUEST) {
@@ -267,6 +291,7 @@ final class CatchUp {
         long nowMs = mirror.executor().elapsedMs();
         requestedBytes -= exchange.granted();
         connections.release(exchange.connection());
+        throttle.spend(bytes, exchange.rates());
         ResponseBuffer buffer = unappended.hold(reply, exchange.granted());
         try {
             FetchResponseData body = (FetchResponseData) reply.body();
