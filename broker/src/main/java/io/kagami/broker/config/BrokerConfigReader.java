@@ -287,7 +287,7 @@ public final class BrokerConfigReader {
         for (BrokerKey key : BrokerKey.values()) {
             String inFile = entries.containsKey(key.key()) ? text(key) : null;
             // Kafka describes an unset authorizer as an empty string.
-String fallback = key.defaultValue().isEmpty() && key != BrokerKey.AUTHORIZER ? null : key.defaultValue();
+            String fallback = key.defaultValue().isEmpty() && key != BrokerKey.AUTHORIZER ? null : key.defaultValue();
             all.put(key.key(), new BrokerSetting(inFile, fallback, key.rule().type(), key.doc(), key.dynamic()));
         }
         entries.forEach((key, entry) -> ListenerKey.Name.parse(key)

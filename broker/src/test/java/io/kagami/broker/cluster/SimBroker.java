@@ -166,6 +166,11 @@ final class SimBroker {
             List.copyOf(replicas.values()).forEach(SimReplica::work);
         }
         runRaft();
+        // Election timeouts differ by less than a tick, and would split every vote if they were rounded.
+        long dueMs = raft.nextDeadlineMs() - world.nowMs;
+        if (dueMs < SimCluster.TICK_MS) {
+            later(Math.max(0, dueMs), this::runRaft);
+        }
     }
 
     private void control(Quorum quorum) {

@@ -36,7 +36,7 @@ final class SimCluster {
     static final Map<Integer, String> VOTERS = Map.of(0, "0", 1, "1", 2, "2");
     static final int MIN_ISR = 2;
 
-    private static final long TICK_MS = 100;
+    static final long TICK_MS = 100;
     private static final Uuid TOPIC = new Uuid(7, 7);
     private static final List<PartitionId> PARTITIONS = List.of(new PartitionId(TOPIC, 0), new PartitionId(TOPIC, 1));
 
@@ -160,7 +160,7 @@ final class SimCluster {
 
     private void destroyData(SimBroker broker, PartitionId partition) {
         // A node opens its logs after it has registered. Until then, a clean shutdown has left them flushed.
-if (broker.epoch < 0 || (damaged >= 0 && damaged != broker.id)) {
+        if (broker.epoch < 0 || (damaged >= 0 && damaged != broker.id)) {
             return;
         }
         damaged = broker.id;

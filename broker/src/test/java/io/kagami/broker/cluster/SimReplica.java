@@ -56,7 +56,8 @@ final class SimReplica {
     void work() {
         if (offline) {
             if (image.offline().contains(broker.id)) {
-                offline = false; state.replaced(0, log.recovered().endOffset(), log.endOffset());
+                offline = false;
+                state.replaced(0, log.recovered().endOffset(), log.endOffset());
             }
         } else if (state.leads()) {
             if (world.producing && world.random.nextInt(3) == 0) {

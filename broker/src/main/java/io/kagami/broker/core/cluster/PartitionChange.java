@@ -169,8 +169,10 @@ final class PartitionChange {
     private boolean mayComplete(List<Integer> target) {
         List<Integer> lagging = minus(target, isr);
         boolean cancelled = adding.containsAll(removing) && removing.containsAll(adding);
-        boolean dropsCopy = removing.stream().anyMatch(id -> isr.contains(id) || elr.contains(id) || lastKnownElr.contains(id));
-        return lagging.isEmpty() || (cancelled && (!dropsCopy || target.size() - lagging.size() >= policy.minIsr(target.size())));
+        boolean dropsCopy =
+                removing.stream().anyMatch(id -> isr.contains(id) || elr.contains(id) || lastKnownElr.contains(id));
+        return lagging.isEmpty()
+                || (cancelled && (!dropsCopy || target.size() - lagging.size() >= policy.minIsr(target.size())));
     }
 
     private void restrictTo(List<Integer> remaining) {

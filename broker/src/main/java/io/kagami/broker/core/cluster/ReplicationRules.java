@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The part of {@link ClusterRules} that concerns brokers and replicas. An empty result means that the change is allowed. */
@@ -126,7 +125,9 @@ public final class ReplicationRules {
                             "Topic '" + topic + "' holds the state of mirrors, which stays on its node.")
                     : checkReplicas(image, reassignment.target());
         }
-        return partition.reassigning() ? Optional.empty() : refuse(Errors.NO_REASSIGNMENT_IN_PROGRESS, Errors.NO_REASSIGNMENT_IN_PROGRESS.message());
+        return partition.reassigning()
+                ? Optional.empty()
+                : refuse(Errors.NO_REASSIGNMENT_IN_PROGRESS, Errors.NO_REASSIGNMENT_IN_PROGRESS.message());
     }
 
     /** Mirrors keep their state in local logs, so they cannot run on several nodes. */

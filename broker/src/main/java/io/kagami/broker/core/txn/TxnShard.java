@@ -285,6 +285,10 @@ public final class TxnShard implements Shard<TxnOutcome> {
             return refuse(token, Errors.INVALID_PRODUCER_ID_MAPPING);
         }
         boolean equal = who.epoch() == txn.epoch();
+        if (mayRepeat && equal && txn.phase().ending()) {
+            // The producer ends its next, still empty transaction while the markers of the previous one are being replicated.
+            return refuse(token, Errors.CONCURRENT_TRANSACTIONS);
+        }
         if (!(mayRepeat ? validEpoch(txn, equal, again) : equal)) {
             return refuse(token, Errors.PRODUCER_FENCED);
         }

@@ -282,7 +282,9 @@ class ClusterStateTest {
                 new ClusterRecord.LeaderEpochsRaised(List.of(
                         new ClusterRecord.LeaderEpochRaised(A, 1, 2), new ClusterRecord.LeaderEpochRaised(B, 0, 7))),
                 new ClusterRecord.QuotasChanged(new QuotaEntity("u", null), changes),
-                new ReplicationChange.BrokerUnregistered(3), new ClusterRecord.ProducerIdsAllocated(1000), new ClusterRecord.ProducerIdsRaised(1L << 40));
+                new ReplicationChange.BrokerUnregistered(3),
+                new ClusterRecord.ProducerIdsAllocated(1000),
+                new ClusterRecord.ProducerIdsRaised(1L << 40));
         Set<Class<?>> kinds = new HashSet<>();
         for (ClusterRecord record : records) {
             kinds.add(record.getClass());
@@ -337,8 +339,17 @@ class ClusterStateTest {
         byte[] now = ClusterSnapshot.encode(state);
         TopicImage topic = state.topics().get("t");
         for (int version = 1; version <= 7; version++) {
-            ByteWriter out = new ByteWriter().int16(version).int64(state.index()).string(state.clusterId()).int64(0);
-            out.int32(1).string("t").uuid(A).int64(topic.incarnation()).list(topic.leaderEpochs(), out::int32).strings(topic.configs());
+            ByteWriter out = new ByteWriter()
+                    .int16(version)
+                    .int64(state.index())
+                    .string(state.clusterId())
+                    .int64(0);
+            out.int32(1)
+                    .string("t")
+                    .uuid(A)
+                    .int64(topic.incarnation())
+                    .list(topic.leaderEpochs(), out::int32)
+                    .strings(topic.configs());
             out.string("m").int8(0).uuid(B).int64(topic.desiredIndex()).int32(0);
             out.int32(1).string("m").string(null).strings(Map.of("k", "v"));
             // Each version added one field at the end, which is empty here.
