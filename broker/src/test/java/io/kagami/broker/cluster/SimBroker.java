@@ -232,7 +232,10 @@ final class SimBroker {
             propose(new IsrsChanged(id, epoch, List.copyOf(changes.values())), image -> {
                 changingIsrs = false;
                 if (image != null) {
-                    changes.forEach((replica, change) -> replica.state.onIsrChangeDecided(change));
+                    changes.forEach((replica, change) -> {
+replica.state.onIsrChangeDecided(change);
+replica.audit();
+});
                 }
             });
         }

@@ -136,7 +136,7 @@ final class SimReplica {
         });
     }
 
-    private void audit() {
+    void audit() {
         world.auditor.check(broker.id, this);
     }
 }
