@@ -48,14 +48,14 @@ class MutantTest {
             mutant(
                     "an answer is appended wherever the log ends",
                     "D, no offset",
-                    874,
+                    1058,
                     in("mirror/runtime/SimBroker", "log.end != expectedEndOffset", "false"),
                     in("mirror/fetch/FetchResponseHandler", "walk.firstOffset() != requested.offset()", "false"),
                     in("mirror/fetch/FetcherPool", "|| part.isWriting()", "")),
             mutant(
                     "epochs of batches are not held against the leader's",
                     "B, every",
-                    12,
+                    2,
                     in("mirror/core/BatchRules", "walk.maxEpoch() > facts.metadataEpoch()", "false"),
                     in("mirror/core/BatchRules", "fence.action() == Action.FAIL", "false"),
                     in("mirror/core/BatchRules", "fence.action() == Action.FENCE", "false"),
@@ -66,13 +66,13 @@ class MutantTest {
             mutant(
                     "only the last batch's epoch is looked at",
                     "B, every",
-                    12,
+                    2,
                     in("log/core/BatchWalker", "epoch >= 0 && epoch < maxEpoch", "false"),
                     in("mirror/core/BatchRules", "walk.maxEpoch()", "walk.lastEpoch()")),
             mutant(
                     "a late answer is appended by a mirror that is closed",
                     "W, one writer",
-                    4,
+                    12,
                     in("mirror/fetch/SourceFetcher", "used != connection || closed", "used != connection"),
                     in(
                             "mirror/fetch/SourceFetcher",
@@ -82,7 +82,7 @@ class MutantTest {
             mutant(
                     "a log that diverged is cut to its high watermark",
                     "P, when",
-                    13,
+                    14,
                     in(
                             "mirror/align/Alignment",
                             "then.found(at, common);",
@@ -90,7 +90,7 @@ class MutantTest {
             mutant(
                     "after an unclean election only replicas in sync are awaited",
                     "M, no replica",
-                    556,
+                    430,
                     in(
                             "mirror/align/LogTruncator",
                             "replicasApart(part.id(), all)",
@@ -108,7 +108,7 @@ class MutantTest {
             mutant(
                     "the topic id is not looked at",
                     "B, every",
-                    44,
+                    71,
                     in(
                             "mirror/source/SourceCluster",
                             "return now.equals(Uuid.ZERO_UUID)",
@@ -116,7 +116,7 @@ class MutantTest {
             mutant(
                     "a cut has no entry in the ledger",
                     "R, what",
-                    1,
+                    5,
                     in(
                             "mirror/align/LogTruncator",
                             ".thenCompose(salvaged -> mirror.ledger().add(entry(part, plan, at, salvaged)))",
@@ -144,7 +144,7 @@ class MutantTest {
             mutant(
                     "a partition is fetched on while it is paused",
                     "S, states",
-                    1,
+                    5,
                     in(
                             "mirror/leader/PartitionLifecycle",
                             "shared.fetchers().stop(fetch);\n        quiescing = true;",
@@ -160,7 +160,7 @@ class MutantTest {
             mutant(
                     "state epochs are not compared",
                     "S, states",
-                    11,
+                    50,
                     in("mirror/runtime/SimBroker", "epoch != expectedStateEpoch", "false")),
             mutant(
                     "a command that the state forbids is answered with success",
@@ -173,17 +173,17 @@ class MutantTest {
             mutant(
                     "committed offsets are bound by the log end",
                     "C, committed",
-                    82,
+                    551,
                     in("mirror/status/FencedOffset", "log.highWatermark()", "log.endOffset()")),
             mutant(
                     "committed offsets go back",
                     "C, committed",
-                    22,
+                    122,
                     in("mirror/core/GroupRules", "ahead && changed", "ahead")),
             mutant(
                     "the log start follows beyond the log end",
                     "log start past",
-                    11,
+                    16,
                     in("mirror/fetch/LogStartFollower", "part.sourceStart() > part.reached(at.endOffset())", "false"),
                     in(
                             "mirror/fetch/LogStartFollower",
