@@ -233,9 +233,9 @@ final class SimBroker {
                 changingIsrs = false;
                 if (image != null) {
                     changes.forEach((replica, change) -> {
-replica.state.onIsrChangeDecided(change);
-replica.audit();
-});
+                        replica.state.onIsrChangeDecided(change);
+                        replica.audit();
+                    });
                 }
             });
         }

@@ -286,7 +286,8 @@ public final class TxnShard implements Shard<TxnOutcome> {
         }
         boolean equal = who.epoch() == txn.epoch();
         if (mayRepeat && equal && txn.phase().ending()) {
-            // The producer ends its next, still empty transaction while the markers of the previous one are being replicated.
+            // The producer ends its next, still empty transaction while the markers of the previous one are being
+            // replicated.
             return refuse(token, Errors.CONCURRENT_TRANSACTIONS);
         }
         if (!(mayRepeat ? validEpoch(txn, equal, again) : equal)) {

@@ -76,8 +76,11 @@ class TxnShardTest {
         TxnAnswer second = end(first, true, BUMPS);
         assertThat(second).isEqualTo(TxnAnswer.goOn(7, (short) 1));
         assertThat(end(first, true, BUMPS).error()).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
-assertThat(end(second, false, BUMPS).error()).as("an early abort of the next transaction must not fence the producer").isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
-markersWritten(); assertThat(end(first, true, BUMPS)).as("its answer got lost").isEqualTo(second);
+        assertThat(end(second, false, BUMPS).error())
+                .as("an early abort of the next transaction must not fence the producer")
+                .isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
+        markersWritten();
+        assertThat(end(first, true, BUMPS)).as("its answer got lost").isEqualTo(second);
         assertThat(end(first, false, BUMPS).error()).isEqualTo(Errors.INVALID_TXN_STATE);
         assertThat(end(first, true, OLDER).error())
                 .as("who speaks the older protocol never repeats with the epoch before")
