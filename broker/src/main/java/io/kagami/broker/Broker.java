@@ -9,7 +9,6 @@ import io.kagami.broker.api.admin.DeleteRecordsHandler;
 import io.kagami.broker.api.admin.LogDirsHandler;
 import io.kagami.broker.api.admin.MetadataApis;
 import io.kagami.broker.api.admin.MetadataOptions;
-import io.kagami.broker.api.admin.MirroredTopics;
 import io.kagami.broker.api.admin.QuorumHandler;
 import io.kagami.broker.api.coordinators.GroupApis;
 import io.kagami.broker.api.coordinators.GroupOptions;
@@ -404,11 +403,13 @@ public final class Broker implements AutoCloseable {
                 BrokerMirrors.start(
                         cluster,
                         partitions,
+                        network.peers(),
                         groups.local(),
                         this::engineOptions,
                         new BrokerMirrors.StoreOptions(
                                 config.mirroring().statePartitions(),
-                                config.mirroring().stateReplicas()),
+                                config.mirroring().stateReplicas(),
+                                config.replicationFactor()),
                         credentials,
                         clock,
                         registry,
@@ -419,7 +420,7 @@ public final class Broker implements AutoCloseable {
         partitions.phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
         groups.openTransactions();
-        families.add(mirrors.handlers(admission, network.peers()));
+        families.add(mirrors.handlers(admission));
         families.add(MetadataApis.handlers(
                 cluster,
                 new MetadataOptions(
@@ -440,26 +441,11 @@ public final class Broker implements AutoCloseable {
                         .get(topic, partition)
                         .map(Partition::readable)
                         .orElse(true),
-                mirroredTopics(mirrors),
                 admission));
         // stopped first: what waits is answered while everything behind it still works
         begun("waiting fetches", fetch::stop);
         begun("listeners", server::stopAccepting);
         return families;
-    }
-
-    private MirroredTopics mirroredTopics(BrokerMirrors mirrors) {
-        return new MirroredTopics() {
-            @Override
-            public boolean stopping(TopicImage topic) {
-                return partitions.stopping(topic);
-            }
-
-            @Override
-            public CompletionStage<Void> beforeGrowth(TopicImage topic, int count) {
-                return mirrors.beforeGrowth(topic, count);
-            }
-        };
     }
 
     private static String problem(String key, String value) {

@@ -2,17 +2,21 @@ package io.kagami.mirror;
 
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.DestinationConfigs;
+import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.LossLedger;
 import io.kagami.mirror.ports.MirrorJournal;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
  * What the components of one mirror share.
@@ -43,6 +47,20 @@ public record MirrorContext(
             SyncedOffsets synced,
             MirrorMeters meters) {
         this(name, new Settings(config, options), executor, local, cluster, journal, ledger, groups, synced, meters);
+    }
+
+    public MirrorContext with(MirrorExecutor other) {
+        return new MirrorContext(name, settings, other, local, cluster, journal, ledger, groups, synced, meters);
+    }
+
+    public Leadership leadership() {
+        return cluster.leadership();
+    }
+
+    public List<MirrorPartition> partitionsOf(LocalTopic topic) {
+        return IntStream.range(0, topic.partitions())
+                .mapToObj(number -> new MirrorPartition(name, topic.name(), topic.topicId(), number))
+                .toList();
     }
 
     public MirrorConfig config() {
@@ -81,5 +99,15 @@ public record MirrorContext(
     /** See {@link MirrorExecutor#onComplete}. */
     public <T> void onLoop(CompletionStage<T> stage, Consumer<T> ok, Consumer<Throwable> failed) {
         executor.onComplete(stage, ok, failed);
+    }
+
+    /** As {@link #onLoop}, but {@code ok} runs within this call if the stage has already succeeded. */
+    public <T> void whenDone(CompletionStage<T> stage, Consumer<T> ok, Consumer<Throwable> failed) {
+        CompletableFuture<T> future = stage.toCompletableFuture();
+        if (future.isDone() && !future.isCompletedExceptionally()) {
+            ok.accept(future.join());
+        } else {
+            onLoop(stage, ok, failed);
+        }
     }
 }

@@ -173,6 +173,13 @@ public final class MirrorMeters {
         groupsActive.set(active);
     }
 
+    /** This node is no longer the coordinator, so it knows nothing of these syncs. */
+    public void resigned() {
+        syncedAtMs.get(GROUPS).set(-1);
+        syncedAtMs.get(ACLS).set(-1);
+        groups(0, 0);
+    }
+
     public void close() {
         meters.forEach(registry::remove);
         lag.close();

@@ -22,7 +22,9 @@ public enum PrivateApi {
     /** From clients. As IncrementalAlterConfigs on a mirror, without Kafka's limit of 32,767 bytes per value. */
     ALTER_CLUSTER_MIRROR(10014),
     /** Between nodes, on the controller listener only. */
-    NODE_MESSAGES(10015);
+    NODE_MESSAGES(10015),
+    /** Between brokers, on the inter-broker listener only. It has the body of NodeMessages. */
+    NODE_CALLS(10016);
 
     private static final PrivateApi[] VALUES = values();
 

@@ -45,7 +45,7 @@ final class PrivateBodies {
         return switch (api) {
             case CREATE_CLUSTER_MIRROR -> request ? CreateClusterMirrorRequest.class : MirrorResponse.class;
             case ALTER_CLUSTER_MIRROR -> request ? AlterClusterMirrorRequest.class : MirrorResponse.class;
-            case NODE_MESSAGES -> request ? NodeMessagesRequest.class : NodeMessagesResponse.class;
+            case NODE_MESSAGES, NODE_CALLS -> request ? NodeMessagesRequest.class : NodeMessagesResponse.class;
             case DELETE_CLUSTER_MIRROR -> request ? DeleteClusterMirrorRequest.class : MirrorResponse.class;
             case START_MIRROR_TOPICS,
                     STOP_MIRROR_TOPICS,

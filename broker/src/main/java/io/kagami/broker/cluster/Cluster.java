@@ -48,6 +48,16 @@ public interface Cluster extends AutoCloseable {
             String mirror,
             Uuid sourceTopicId);
 
+    /** As above, with the replicas that the placement chooses. */
+    CompletionStage<ClusterImage> createTopic(
+            String name,
+            Uuid id,
+            List<Integer> leaderEpochs,
+            Map<String, String> configs,
+            String mirror,
+            Uuid sourceTopicId,
+            Placement placement);
+
     /** Creates an ordinary topic with a new id. */
     CompletionStage<ClusterImage> createTopic(
             String name, int partitions, Map<String, String> configs, Placement placement);
@@ -61,7 +71,10 @@ public interface Cluster extends AutoCloseable {
 
     CompletionStage<ClusterImage> deleteTopic(Uuid id);
 
-    /** @param byMirror with the source's topic; else refused while the topic is mirrored */
+    /**
+     * The new partitions get as many replicas as the topic's first.
+     *
+     * @param byMirror with the source's topic; else refused while the topic is mirrored */
     CompletionStage<ClusterImage> growTopic(Uuid id, List<Integer> addedLeaderEpochs, boolean byMirror);
 
     /** Adds partitions for a client. */
@@ -71,6 +84,9 @@ public interface Cluster extends AutoCloseable {
 
     /** Completes with an image that has every change that was committed before the call. Costs one metadata record. */
     CompletionStage<ClusterImage> barrier();
+
+    /** Completes when the listeners have seen the image with this index; at once if they have. */
+    CompletionStage<Void> published(long index);
 
     /** Null values remove an override. */
     CompletionStage<ClusterImage> alterTopicConfigs(Uuid id, Map<String, String> changes);

@@ -14,6 +14,7 @@ import io.kagami.raft.ReplicatedMachine;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
@@ -43,6 +44,8 @@ final class ClusterMachine implements ReplicatedMachine {
 
     /** Whether those are topics that go. */
     private boolean deleting;
+
+    private final IndexWaiters waiters = new IndexWaiters();
 
     private BiConsumer<ClusterImage, ClusterImage> preparation = (before, after) -> {};
     /** What is applied. Written on the Raft loop. */
@@ -130,6 +133,7 @@ final class ClusterMachine implements ReplicatedMachine {
                 publish(before, after);
             } else {
                 state = after;
+                waiters.reached(after.index());
             }
             told.forEach(each -> outcomes.applied(each.session(), each.number(), each.before(), each.applied()));
         });
@@ -139,6 +143,12 @@ final class ClusterMachine implements ReplicatedMachine {
         preparation.accept(before, after);
         state = after;
         listeners.forEach(listener -> listener.accept(before, after));
+        waiters.reached(after.index());
+    }
+
+    /** See {@link Cluster#published}. */
+    CompletionStage<Void> published(long index) {
+        return waiters.await(index);
     }
 
     @Override

@@ -267,11 +267,23 @@ public final class RaftCluster implements Cluster {
             Map<String, String> configs,
             String mirror,
             Uuid sourceTopicId) {
+        return createTopic(name, id, leaderEpochs, configs, mirror, sourceTopicId, Placement.automatic(1));
+    }
+
+    @Override
+    public CompletionStage<ClusterImage> createTopic(
+            String name,
+            Uuid id,
+            List<Integer> leaderEpochs,
+            Map<String, String> configs,
+            String mirror,
+            Uuid sourceTopicId,
+            Placement placement) {
         Uuid chosen = id.equals(Uuid.ZERO_UUID) ? Uuid.randomUuid() : id;
         return proposePartitions(
                 name,
                 leaderEpochs.size(),
-                Placement.automatic(1),
+                placement,
                 replicas -> new TopicCreated(name, chosen, leaderEpochs, configs, mirror, sourceTopicId, replicas));
     }
 
@@ -311,13 +323,21 @@ public final class RaftCluster implements Cluster {
     }
 
     @Override
+    public CompletionStage<Void> published(long index) {
+        return machine.published(index);
+    }
+
+    @Override
     public CompletionStage<ClusterImage> deleteTopic(Uuid id) {
         return propose(new TopicDeleted(id));
     }
 
     @Override
     public CompletionStage<ClusterImage> growTopic(Uuid id, List<Integer> addedLeaderEpochs, boolean byMirror) {
-        return growTopic(id, addedLeaderEpochs, byMirror, Placement.automatic(1));
+        int replicas = image().topic(id)
+                .map(topic -> topic.partition(0).target().size())
+                .orElse(1);
+        return growTopic(id, addedLeaderEpochs, byMirror, Placement.automatic(Math.max(1, replicas)));
     }
 
     @Override

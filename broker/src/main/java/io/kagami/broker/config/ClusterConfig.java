@@ -36,6 +36,7 @@ public record ClusterConfig(
         long leaderRebalanceIntervalMs,
         int offsetsReplicationFactor,
         int transactionsReplicationFactor,
+        int mirrorStateReplicationFactor,
         int minIsr,
         boolean uncleanElection) {
     /** The defaults: a cluster of one node without a controller listener. */

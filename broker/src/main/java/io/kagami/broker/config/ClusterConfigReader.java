@@ -323,6 +323,7 @@ final class ClusterConfigReader {
                         : 0,
                 integer(BrokerKey.OFFSETS_REPLICAS),
                 integer(BrokerKey.TRANSACTION_REPLICAS),
+                integer(BrokerKey.MIRROR_STATE_REPLICAS),
                 integer(BrokerKey.MIN_IN_SYNC),
                 bool(BrokerKey.UNCLEAN_ELECTION));
     }

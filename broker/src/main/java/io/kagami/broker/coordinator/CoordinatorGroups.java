@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -41,14 +42,38 @@ public final class CoordinatorGroups implements LocalGroups {
 
     private final GroupCoordinator coordinator;
 
+    private final Supplier<List<ShardHost>> hosts;
+    private final int triesMax;
+
     public CoordinatorGroups(GroupCoordinator coordinator) {
+        this(coordinator, coordinator::everyHost, TRIES_MAX);
+    }
+
+    private CoordinatorGroups(GroupCoordinator coordinator, Supplier<List<ShardHost>> hosts, int triesMax) {
         this.coordinator = coordinator;
+        this.hosts = hosts;
+        this.triesMax = triesMax;
+    }
+
+    /** The groups of one partition of {@code __consumer_offsets}. Nothing is retried, because the partition may have moved. */
+    public CoordinatorGroups onlyShard(int partition) {
+        return new CoordinatorGroups(
+                coordinator,
+                () -> List.of(coordinator
+                        .host(partition)
+                        .orElseThrow(() -> new ShardUnavailable(
+                                Errors.NOT_COORDINATOR, "the broker does not lead the partition"))),
+                1);
+    }
+
+    public CompletionStage<Void> ensureTopic() {
+        return coordinator.ensureTopic();
     }
 
     @Override
     public CompletionStage<Standing> standing(String group, Collection<At> partitions) {
         return patiently(() -> {
-            if (coordinator.everyHost().isEmpty()) {
+            if (hosts.get().isEmpty()) {
                 return CompletableFuture.completedFuture(Standing.NONE);
             }
             return coordinator.hostOf(group).read(Standing.class, shard -> standing(shard, group, partitions));
@@ -104,6 +129,11 @@ public final class CoordinatorGroups implements LocalGroups {
 
     @Override
     public CompletionStage<Set<At>> commit(String group, Map<At, Change> changes) {
+        return commit(group, changes, (at, change) -> true);
+    }
+
+    /** @param current is asked on the shard's loop, right before the commit; a change that it rejects is left out */
+    public CompletionStage<Set<At>> commit(String group, Map<At, Change> changes, BiPredicate<At, Change> current) {
         return coordinator
                 .ensureTopic()
                 .thenCompose(done -> patiently(() -> coordinator
@@ -112,16 +142,17 @@ public final class CoordinatorGroups implements LocalGroups {
                                 OffsetCommitResponseData.class,
                                 (shard, token, now) -> shard.onMirrorCommit(
                                         token,
-                                        request(group, changes, standing(shard, group, changes.keySet())),
+                                        request(group, changes, current, standing(shard, group, changes.keySet())),
                                         now))))
                 .thenApply(reply -> applied(group, reply));
     }
 
     /** No generation, no member, no end of its own: as a tool commits. */
-    private static OffsetCommitRequestData request(String group, Map<At, Change> changes, Standing now) {
+    private static OffsetCommitRequestData request(
+            String group, Map<At, Change> changes, BiPredicate<At, Change> current, Standing now) {
         Map<String, OffsetCommitRequestTopic> topics = new TreeMap<>();
         changes.forEach((at, change) -> {
-            if (!change.appliesTo(now, at)) {
+            if (!change.appliesTo(now, at) || !current.test(at, change)) {
                 return;
             }
             topics.computeIfAbsent(at.topic(), t -> new OffsetCommitRequestTopic().setName(t))
@@ -201,24 +232,23 @@ public final class CoordinatorGroups implements LocalGroups {
 
     /** Of all shards, or none: a group that was not looked at might be the one that matters. */
     private <T> CompletionStage<List<T>> onEvery(AtHost<T> question) {
-        return patiently(() -> CompletableFuture.completedFuture(coordinator.everyHost()))
-                .thenCompose(hosts -> {
-                    List<CompletableFuture<T>> parts = hosts.stream()
-                            .map(host -> patiently(() -> question.ask(host)).toCompletableFuture())
-                            .toList();
-                    return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
-                            .thenApply(done ->
-                                    parts.stream().map(CompletableFuture::join).toList());
-                });
+        return patiently(() -> CompletableFuture.completedFuture(hosts.get())).thenCompose(all -> {
+            List<CompletableFuture<T>> parts = all.stream()
+                    .map(host -> patiently(() -> question.ask(host)).toCompletableFuture())
+                    .toList();
+            return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
+                    .thenApply(
+                            done -> parts.stream().map(CompletableFuture::join).toList());
+        });
     }
 
-    private static <T> CompletionStage<T> patiently(Supplier<CompletionStage<T>> question) {
+    private <T> CompletionStage<T> patiently(Supplier<CompletionStage<T>> question) {
         CompletableFuture<T> answer = new CompletableFuture<>();
         attempt(question, 1, answer);
         return answer;
     }
 
-    private static <T> void attempt(Supplier<CompletionStage<T>> question, int number, CompletableFuture<T> answer) {
+    private <T> void attempt(Supplier<CompletionStage<T>> question, int number, CompletableFuture<T> answer) {
         CompletionStage<T> asked;
         try {
             asked = question.get();
@@ -231,7 +261,7 @@ public final class CoordinatorGroups implements LocalGroups {
             boolean soon = cause instanceof ShardUnavailable;
             if (cause == null) {
                 answer.complete(value);
-            } else if (soon && number < TRIES_MAX) {
+            } else if (soon && number < triesMax) {
                 LATER.execute(() -> attempt(question, number + 1, answer));
             } else {
                 answer.completeExceptionally(cause);

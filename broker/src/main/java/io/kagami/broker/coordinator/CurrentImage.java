@@ -6,18 +6,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Metadata for decisions that a lagging image must not make. Concurrent callers share a barrier, which costs a metadata record. Thread-safe. */
-final class CurrentImage {
+public final class CurrentImage {
     private final Cluster cluster;
     private boolean running;
     /** For those who came after the running barrier was proposed; null if nobody did. */
     private CompletableFuture<ClusterImage> next;
 
-    CurrentImage(Cluster cluster) {
+    public CurrentImage(Cluster cluster) {
         this.cluster = cluster;
     }
 
     /** Completes with an image that has every change committed before the call. Fails without a quorum. */
-    CompletionStage<ClusterImage> get() {
+    public CompletionStage<ClusterImage> get() {
         ClusterImage image = cluster.image();
         if (image.brokers().singleNode()) {
             return CompletableFuture.completedFuture(image);

@@ -1,7 +1,6 @@
 package io.kagami.broker.metrics;
 
 import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationPolicy;
 import io.kagami.broker.core.cluster.TopicImage;
@@ -42,8 +41,8 @@ public final class ClusterHealth {
                 }
                 oneReplica |= partition.replicationFactor() == 1;
             }
-            // The mirrors' state topics cannot be reassigned, so the operator could do nothing about them.
-            if (oneReplica && image.brokers().all().size() > 1 && !OwnTopics.reserved(topic.name())) {
+
+            if (oneReplica && image.brokers().all().size() > 1) {
                 unreplicated.add(topic.name());
             }
         }

@@ -3,24 +3,28 @@ package io.kagami.broker.mirror;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.mirrors.MirrorHandler;
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.CoordinatorGroups;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.partition.CleaningGate;
-import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.peer.Peers;
+import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.ports.LocalAcls;
-import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.runtime.RunningMirrors;
+import io.kagami.mirror.status.MirrorPeer;
 import io.kagami.protocol.PrivateApi;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -38,21 +42,24 @@ import org.slf4j.LoggerFactory;
 public final class BrokerMirrors implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerMirrors.class);
     private static final long LOAD_WAIT_MS = 60_000;
-    private static final long RETRY_MS = 1000;
+    private static final Executor LATER = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS);
 
     /**
      * How the topics are made that hold what mirrors store.
      *
      * @param partitions of {@code __mirror_state}
-     * @param replicas wanted; there are as many as there are brokers
+     * @param replicas wanted; there are at most as many as there are brokers
+     * @param topicReplicas the replication factor of mirror topics
      */
-    public record StoreOptions(int partitions, int replicas) {}
+    public record StoreOptions(int partitions, int replicas, int topicReplicas) {}
 
     private final Cluster cluster;
-    private final Partitions partitions;
+    private final NodeCalls calls;
+    private final List<InternalTopic> internalTopics;
     private final StateStore states;
     private final LocalBroker local;
     private final LedgerStore ledger;
+    private final MirrorChanges changes;
     private final RunningMirrors engine;
     private final SalvageLoop salvage;
     private final Supplier<EngineOptions> options;
@@ -60,18 +67,22 @@ public final class BrokerMirrors implements AutoCloseable {
 
     private BrokerMirrors(
             Cluster cluster,
-            Partitions partitions,
+            NodeCalls calls,
+            List<InternalTopic> internalTopics,
             StateStore states,
             LocalBroker local,
             LedgerStore ledger,
+            MirrorChanges changes,
             RunningMirrors engine,
             SalvageLoop salvage,
             Supplier<EngineOptions> options) {
         this.cluster = cluster;
-        this.partitions = partitions;
+        this.calls = calls;
+        this.internalTopics = internalTopics;
         this.states = states;
         this.local = local;
         this.ledger = ledger;
+        this.changes = changes;
         this.engine = engine;
         this.salvage = salvage;
         this.options = options;
@@ -88,7 +99,8 @@ public final class BrokerMirrors implements AutoCloseable {
     public static BrokerMirrors start(
             Cluster cluster,
             Partitions partitions,
-            LocalGroups groups,
+            Peers peers,
+            CoordinatorGroups groups,
             Supplier<EngineOptions> options,
             StoreOptions store,
             MirrorCredentials credentials,
@@ -99,26 +111,39 @@ public final class BrokerMirrors implements AutoCloseable {
             CleaningGate cleaning,
             LocalAcls acls) {
         SalvageLoop salvage = new SalvageLoop(partitions);
-        Executor later = CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS);
-        StateStore states = new StateStore(
-                cluster, partitions, InternalTopic.states(cluster, store.partitions(), store.replicas()), clock, later);
+        NodeCalls calls = new NodeCalls(cluster, peers);
+        InternalTopic stateTopic = InternalTopic.states(cluster, store.partitions(), store.replicas());
+        StateStore states = new StateStore(cluster, partitions, calls, stateTopic, clock, LATER);
         states.start();
-        LedgerStore ledger = new LedgerStore(
-                cluster, partitions, InternalTopic.ledger(cluster, store.replicas()), clock, registry, later);
+        InternalTopic ledgerTopic = InternalTopic.ledger(cluster, store.replicas());
+        LedgerStore ledger = new LedgerStore(cluster, partitions, calls, ledgerTopic, clock, registry, LATER);
         ledger.start();
-        LocalBroker local = new LocalBroker(cluster, partitions, salvage);
+        MirrorChanges changes = new MirrorChanges(cluster, clock, LATER);
+        LocalBroker local = new LocalBroker(cluster, partitions, salvage, changes);
         RunningMirrors engine = new RunningMirrors(
                 local,
-                new ClusterMetadataPort(cluster, configProblem, configDefault, states::stopped, cleaning, acls),
+                new ClusterMetadataPort(cluster, configProblem, configDefault, store.topicReplicas(), cleaning, acls),
                 states,
                 ledger,
-                groups,
+                new ClusterGroups(cluster, calls, groups, local),
                 states,
+                (node, mirror, timeoutMs) -> calls.on(node, MirrorPeer.class, mirror, timeoutMs),
                 options.get(),
                 credentials,
                 clock,
                 registry);
-        BrokerMirrors mirrors = new BrokerMirrors(cluster, partitions, states, local, ledger, engine, salvage, options);
+        calls.serve(MirrorPeer.class, engine::peer);
+        BrokerMirrors mirrors = new BrokerMirrors(
+                cluster,
+                calls,
+                List.of(stateTopic, ledgerTopic),
+                states,
+                local,
+                ledger,
+                changes,
+                engine,
+                salvage,
+                options);
         mirrors.awaitStates();
         cluster.listen(mirrors::onChange);
         return mirrors;
@@ -131,8 +156,10 @@ public final class BrokerMirrors implements AutoCloseable {
 
     private void awaitStates() {
         try {
-            states.loaded().toCompletableFuture().get(LOAD_WAIT_MS, TimeUnit.MILLISECONDS);
-            release();
+            states.loaded()
+                    .thenCompose(loaded -> releaseStopped())
+                    .toCompletableFuture()
+                    .get(LOAD_WAIT_MS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             LOG.atError()
                     .log(
@@ -145,24 +172,25 @@ public final class BrokerMirrors implements AutoCloseable {
         }
     }
 
-    /** Clients must not meet a topic that was stopped before this start as one that is mirrored; the engine looks at the rest. */
-    private void release() {
+    /**
+     * Releases the partitions whose stop had ended before this start, so that clients do not find them read-only. Data of an earlier format has
+     * no release recorded at all. In a cluster, the engine does this on each leader.
+     */
+    private CompletionStage<Void> releaseStopped() {
+        List<CompletableFuture<Void>> releases = new ArrayList<>();
         for (TopicImage topic : cluster.image().topics().values()) {
-            if (topic.mirror() == null || topic.mirrored()) {
-                continue;
-            }
-            for (int p = 0; p < topic.partitions(); p++) {
-                Partition partition = partitions.get(topic.id(), p).orElse(null);
-                if (partition != null
-                        && partition.mode() == Partition.Mode.MIRRORED
-                        && states.phase(topic, p) == Phase.STOPPED) {
-                    partition
-                            .mode(Partition.Mode.WRITABLE)
-                            .toCompletableFuture()
-                            .join();
-                }
+            boolean due = topic.stopping() && cluster.image().brokers().singleNode();
+            for (int number = 0; due && number < topic.partitions(); number++) {
+                PartitionId id = new PartitionId(topic.id(), number);
+                int tenure = topic.partition(number).electedEpoch();
+                releases.add(states.read(id)
+                        .thenCompose(rows ->
+                                rows.state() != null && rows.state().state().phase() == Phase.STOPPED
+                                        ? changes.release(id, tenure)
+                                        : CompletableFuture.completedFuture(null)));
             }
         }
+        return CompletableFuture.allOf(releases.toArray(CompletableFuture<?>[]::new));
     }
 
     /** Durable phase of a partition; null when none is known. */
@@ -170,30 +198,39 @@ public final class BrokerMirrors implements AutoCloseable {
         return states.phase(topic, partition);
     }
 
-    /** As {@link io.kagami.broker.api.admin.MirroredTopics#beforeGrowth}. */
-    public CompletionStage<Void> beforeGrowth(TopicImage topic, int count) {
-        return topic.mirror() == null
-                ? CompletableFuture.completedFuture(null)
-                : states.stoppedFromTheBeginning(topic, count);
-    }
-
     private void onChange(ClusterImage before, ClusterImage after) {
         if (before.brokerConfigs() != after.brokerConfigs() && !closed) {
             engine.configure(options.get());
         }
-        boolean relevant = before.mirrors() != after.mirrors() || before.topics() != after.topics();
-        if (relevant && !closed) {
+        boolean relevant = before.mirrors() != after.mirrors()
+                || before.topics() != after.topics()
+                || before.brokers().singleNode() != after.brokers().singleNode();
+        if (relevant
+                && !closed
+                && (after.brokers().singleNode() || after.brokers().isBroker(cluster.nodeId()))) {
             engine.apply(after.mirrors().values());
+        }
+        if (before.mirrors() != after.mirrors() || !before.brokers().equals(after.brokers())) {
+            internalTopics.forEach(this::createForCluster);
+        }
+    }
+
+    /** A mirror has no coordinator without {@code __mirror_state}, and a failover should not have to create the ledger. */
+    private void createForCluster(InternalTopic topic) {
+        if (!closed
+                && !cluster.image().mirrors().isEmpty()
+                && !cluster.image().brokers().singleNode()) {
+            topic.ensure().exceptionally(failure -> {
+                LATER.execute(() -> createForCluster(topic));
+                return null;
+            });
         }
     }
 
     /** Of the private mirror RPCs, by api key. */
-    public Map<Short, Handler> handlers(ConfigAdmission admission, Peers peers) {
-        Map<Short, Handler> handlers =
-                new HashMap<>(new MirrorHandler(cluster, engine, admission, states::stopped).handlers());
-        handlers.compute(
-                PrivateApi.DESCRIBE_CLUSTER_MIRRORS.key(),
-                (key, describe) -> new PositionsHandler(cluster, states::readableHere, peers, describe));
+    public Map<Short, Handler> handlers(ConfigAdmission admission) {
+        Map<Short, Handler> handlers = new HashMap<>(new MirrorHandler(cluster, engine, admission).handlers());
+        handlers.put(PrivateApi.NODE_CALLS.key(), calls::handle);
         handlers.put(PrivateApi.READ_MIRROR_LEDGER.key(), new LedgerHandler(cluster, ledger));
         handlers.putAll(new StateHandler(cluster, states, local).handlers());
         return Map.copyOf(handlers);
@@ -204,6 +241,7 @@ public final class BrokerMirrors implements AutoCloseable {
     public void close() {
         closed = true;
         engine.close();
+        changes.close();
         salvage.close();
         states.close();
         ledger.close();

@@ -1,6 +1,7 @@
 package io.kagami.broker.mirror;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
@@ -9,6 +10,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.partition.CleaningGate;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.protocol.MirrorError;
@@ -22,7 +24,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -32,26 +33,28 @@ final class ClusterMetadataPort implements LocalCluster {
     private final Cluster cluster;
     private final BiFunction<String, String, String> configProblem;
     private final UnaryOperator<String> configDefault;
-    private final Predicate<TopicImage> stopped;
+    private final int replicationFactor;
+    private final Leadership leadership;
     private final CleaningGate cleaning;
     private final LocalAcls acls;
 
     /**
      * @param configProblem of a topic key and value: null, or why a topic can't have it
      * @param configDefault of a topic key: its value without an override, null when there is no such key
-     * @param stopped whether a topic's stop has ended in all its partitions
+     * @param replicationFactor of new mirror topics
      */
     ClusterMetadataPort(
             Cluster cluster,
             BiFunction<String, String, String> configProblem,
             UnaryOperator<String> configDefault,
-            Predicate<TopicImage> stopped,
+            int replicationFactor,
             CleaningGate cleaning,
             LocalAcls acls) {
         this.acls = acls;
         this.cleaning = cleaning;
         this.cluster = cluster;
-        this.stopped = stopped;
+        this.replicationFactor = replicationFactor;
+        this.leadership = new ClusterLeadership(cluster);
         this.configProblem = configProblem;
         this.configDefault = configDefault;
     }
@@ -118,8 +121,18 @@ final class ClusterMetadataPort implements LocalCluster {
             }
             epochs.add(epoch);
         }
-        return cluster.createTopic(topic, sourceTopicId, epochs, configs, mirror, sourceTopicId)
+        return cluster.createTopic(topic, sourceTopicId, epochs, configs, mirror, sourceTopicId, placement())
                 .thenApply(image -> require(image, topic));
+    }
+
+    /** A single node ignores {@code default.replication.factor} here, because a server file from a cluster must not keep it from mirroring. */
+    private Placement placement() {
+        return Placement.automatic(leadership.singleNode() ? 1 : replicationFactor);
+    }
+
+    @Override
+    public Leadership leadership() {
+        return leadership;
     }
 
     /** Its partitions would take no writes of the broker while they are mirrored. */
@@ -140,7 +153,7 @@ final class ClusterMetadataPort implements LocalCluster {
         if (OwnTopics.contains(topic)) {
             return brokersOwn(topic);
         }
-        if (here.mirror() != null && !stopped.test(here)) {
+        if (here.mirrored() || here.stopping()) {
             MirrorError error = mirror.equals(here.mirror())
                     ? MirrorError.INVALID_CLUSTER_MIRROR_STATE
                     : MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR;

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.errors.RetriableException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -84,6 +85,7 @@ final class GroupCommit<B extends GroupCommit.Batch> implements AutoCloseable {
     private int renewal;
     private boolean committing;
     private boolean retrying;
+    private boolean failureLogged;
 
     /** @param later runs a task after a pause: what could not be read is tried again then */
     GroupCommit(RecordLog log, Contents<B> contents, Executor later) {
@@ -172,6 +174,7 @@ final class GroupCommit<B extends GroupCommit.Batch> implements AutoCloseable {
                         beginLoad();
                     } else {
                         contents.loaded();
+                        failureLogged = false;
                         phase = Phase.READY;
                         loaded.complete(null);
                         drain();
@@ -180,10 +183,15 @@ final class GroupCommit<B extends GroupCommit.Batch> implements AutoCloseable {
     }
 
     private void unreadable(Throwable why) {
-        LOG.atError()
-                .addKeyValue("log", log.name())
-                .setCause(why)
-                .log("Failed to load mirror state; mirrors wait while the load is retried");
+        if (!failureLogged) {
+            failureLogged = true;
+            // A missing replica or a new leader is no fault of this broker.
+            (why instanceof RetriableException
+                            ? LOG.atWarn().addKeyValue("reason", why.getMessage())
+                            : LOG.atError().setCause(why))
+                    .addKeyValue("log", log.name())
+                    .log("Failed to load mirror state; mirrors wait while the load is retried");
+        }
         failAll("cannot be read: " + why.getMessage());
         retryLater();
     }
@@ -276,9 +284,13 @@ final class GroupCommit<B extends GroupCommit.Batch> implements AutoCloseable {
                 .addKeyValue("log", log.name())
                 .addKeyValue("writes", together.size())
                 .addKeyValue("reason", cause.toString())
-                .log(uncertain ? "Records could not be flushed to disk" : "Records could not be appended");
+                .log(uncertain ? "Records could not be committed" : "Records could not be appended");
         IllegalStateException failure = new IllegalStateException(
-                log.name() + " could not be " + (uncertain ? "flushed to disk" : "written") + ": " + cause.getMessage(),
+                log.name() + " could not be "
+                        + (!uncertain
+                                ? "written"
+                                : cause instanceof RetriableException ? "replicated" : "flushed to disk")
+                        + ": " + cause.getMessage(),
                 cause);
         if (uncertain && phase == Phase.READY) {
             phase = Phase.UNCERTAIN;

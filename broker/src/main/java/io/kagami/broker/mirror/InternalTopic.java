@@ -1,28 +1,22 @@
 package io.kagami.broker.mirror;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.partition.Partition;
-import io.kagami.broker.partition.Partitions;
-import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.IntStream;
-import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A topic of the broker's own that is made when it is first needed. Thread-safe. */
 final class InternalTopic {
-    static final String STATE = "__mirror_state";
-    static final String LEDGER = "__mirror_ledger";
+    static final String STATE = OwnTopics.MIRROR_STATE;
+    static final String LEDGER = OwnTopics.MIRROR_LEDGER;
 
     private static final Logger LOG = LoggerFactory.getLogger(InternalTopic.class);
-    private static final int BROKERS = 1;
 
     private final Cluster cluster;
     private final String name;
@@ -65,45 +59,34 @@ final class InternalTopic {
         return Optional.ofNullable(cluster.image().topics().get(name));
     }
 
-    /** All its partitions if this broker leads every one, else none. */
-    static List<Partition> ledHere(TopicImage image, Partitions local) {
-        List<Partition> led = IntStream.range(0, image.partitions())
-                .mapToObj(number -> local.get(image.id(), number))
-                .flatMap(Optional::stream)
-                .toList();
-        return led.size() == image.partitions() ? led : List.of();
+    /** 0 while the topic does not exist. */
+    int partitions() {
+        return image().map(TopicImage::partitions).orElse(0);
     }
 
-    /** Completes when the topic is there, after the listeners of the metadata have seen it. */
+    /** Completes when the topic is there. */
     CompletionStage<Void> ensure() {
         if (image().isPresent()) {
             return CompletableFuture.completedFuture(null);
-        }
-        if (!cluster.image().brokers().singleNode()) {
-            return CompletableFuture.failedFuture(
-                    new IllegalStateException(name + " is not created, because mirrors need a cluster of one node"));
         }
         CompletableFuture<Void> mine = new CompletableFuture<>();
         CompletableFuture<Void> other = creating.compareAndExchange(null, mine);
         if (other != null) {
             return other;
         }
-        LOG.atInfo()
-                .addKeyValue("partitions", partitions)
-                .addKeyValue("copies", Math.min(replicas, BROKERS))
-                .log("Creating the topic " + name);
-        cluster.createTopic(name, Uuid.ZERO_UUID, Collections.nCopies(partitions, 0), configs, null, Uuid.ZERO_UUID)
-                .whenComplete((image, failure) -> {
-                    creating.set(null);
-                    if (failure == null || image().isPresent()) {
-                        mine.complete(null);
-                    } else {
-                        LOG.atWarn()
-                                .addKeyValue("reason", failure.toString())
-                                .log("The topic " + name + " could not be created");
-                        mine.completeExceptionally(failure);
-                    }
-                });
+        LOG.atInfo().addKeyValue("partitions", partitions).log("Creating the topic " + name);
+
+        cluster.createInternalTopic(name, partitions, configs, replicas).whenComplete((image, failure) -> {
+            creating.set(null);
+            if (failure == null || image().isPresent()) {
+                mine.complete(null);
+            } else {
+                LOG.atWarn()
+                        .addKeyValue("reason", failure.toString())
+                        .log("The topic " + name + " could not be created");
+                mine.completeExceptionally(failure);
+            }
+        });
         return mine;
     }
 }

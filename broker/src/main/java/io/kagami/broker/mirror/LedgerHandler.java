@@ -5,6 +5,7 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.PrivateApi;
@@ -41,34 +42,40 @@ final class LedgerHandler implements Handler {
     @Override
     public CompletionStage<ApiMessage> handle(Request request, Session session) {
         ReadMirrorLedgerRequest asked = (ReadMirrorLedgerRequest) ((PrivateMessage) request.body()).body();
-        return CompletableFuture.completedFuture(
-                PrivateMessages.response(PrivateApi.READ_MIRROR_LEDGER, answer(asked, session.access())));
+        return answer(asked, session.access())
+                .thenApply(body -> PrivateMessages.response(PrivateApi.READ_MIRROR_LEDGER, body));
     }
 
-    private ReadMirrorLedgerResponse answer(ReadMirrorLedgerRequest asked, Access access) {
+    private CompletionStage<ReadMirrorLedgerResponse> answer(ReadMirrorLedgerRequest asked, Access access) {
         if (asked.fromOffset() < 0) {
-            return new ReadMirrorLedgerResponse(
+            return CompletableFuture.completedFuture(new ReadMirrorLedgerResponse(
                     Errors.INVALID_REQUEST.code(),
                     "The offset must not be negative: " + asked.fromOffset(),
                     List.of(),
-                    -1);
+                    -1));
         }
         Set<String> topics = new HashSet<>(asked.topics());
-        try {
-            LedgerStore.Page page = ledger.read(
-                    asked.fromOffset(),
-                    asked.receipts(),
-                    named -> (asked.mirror() == null || asked.mirror().equals(named.mirror()))
-                            && access.allows(AclOperation.DESCRIBE, AclResource.CLUSTER_MIRROR, named.mirror())
-                            && (topics.isEmpty() || topics.contains(named.topic())));
-            return new ReadMirrorLedgerResponse((short) 0, null, page.texts(), page.nextOffset());
-        } catch (Refused e) {
-            return new ReadMirrorLedgerResponse(e.errorCode(), e.getMessage(), List.of(), -1);
-        } catch (RuntimeException e) {
-            // the disk, or bytes of another program: the next one who asks may have more luck
-            LOG.atWarn().addKeyValue("node", cluster.nodeId()).setCause(e).log("The ledger cannot be read");
-            return new ReadMirrorLedgerResponse(
-                    Errors.KAFKA_STORAGE_ERROR.code(), "The ledger cannot be read: " + e.getMessage(), List.of(), -1);
+        return ledger.read(asked.fromOffset(), asked.receipts())
+                .thenApply(page -> new ReadMirrorLedgerResponse(
+                        (short) 0,
+                        null,
+                        page.lines().stream()
+                                .filter(line -> (asked.mirror() == null
+                                                || asked.mirror().equals(line.mirror()))
+                                        && access.allows(
+                                                AclOperation.DESCRIBE, AclResource.CLUSTER_MIRROR, line.mirror())
+                                        && (topics.isEmpty() || topics.contains(line.topic())))
+                                .map(LedgerCalls.Line::text)
+                                .toList(),
+                        page.nextOffset()))
+                .exceptionally(failure -> unreadable(Causes.of(failure)));
+    }
+
+    private ReadMirrorLedgerResponse unreadable(Throwable cause) {
+        if (!(cause instanceof Refused)) {
+            LOG.atWarn().addKeyValue("node", cluster.nodeId()).setCause(cause).log("The ledger cannot be read");
         }
+        short code = cause instanceof Refused refused ? refused.errorCode() : Errors.KAFKA_STORAGE_ERROR.code();
+        return new ReadMirrorLedgerResponse(code, "The ledger cannot be read: " + cause.getMessage(), List.of(), -1);
     }
 }

@@ -1,6 +1,9 @@
 package io.kagami.broker.mirror;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.Truncation;
+import io.kagami.broker.core.replication.Truncations;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.Partitions;
@@ -19,16 +22,23 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /** The local logs as the mirror engine sees them: every call is posted to the partition's loop. Thread-safe. */
 final class LocalBroker implements LocalPartitions {
+    private static final long COMMIT_TIMEOUT_MS = 10_000;
+    /** A source that is faster than the followers would otherwise push them out of the ISR. */
+    private static final long UNREPLICATED_BYTES_MAX = 32 << 20;
+
+    private static final long BACKPRESSURE_MS = 500;
+
     private final Cluster cluster;
+    private final MirrorChanges changes;
     private final EpochRaises raises;
     private final Partitions partitions;
     private final SalvageLoop salvage;
 
-    LocalBroker(Cluster cluster, Partitions partitions, SalvageLoop salvage) {
+    LocalBroker(Cluster cluster, Partitions partitions, SalvageLoop salvage, MirrorChanges changes) {
+        this.changes = changes;
         this.cluster = cluster;
         this.raises = new EpochRaises(cluster);
         this.partitions = partitions;
@@ -37,7 +47,9 @@ final class LocalBroker implements LocalPartitions {
 
     @Override
     public Optional<Position> position(MirrorPartition partition) {
-        return view(partition, (local, view) -> local.mode() == Mode.OFFLINE ? null : position(local, view));
+        return view(
+                partition,
+                (local, view) -> local.mode() == Mode.OFFLINE || !local.settled() ? null : position(local, view));
     }
 
     private static Position position(Partition local, LogView view) {
@@ -85,7 +97,18 @@ final class LocalBroker implements LocalPartitions {
     @Override
     public CompletionStage<AppendOutcome> appendMirrored(
             MirrorPartition partition, long expectedEndOffset, ByteBuffer batches) {
-        return on(partition, local -> local.appendMirrored(expectedEndOffset, batches));
+        return on(partition, local -> local.appendMirrored(expectedEndOffset, batches)
+                .thenCompose(outcome -> pace(local, outcome)));
+    }
+
+    /** Delays the outcome, for a bounded time, while the followers are far behind. */
+    private static CompletionStage<AppendOutcome> pace(Partition local, AppendOutcome outcome) {
+        Position log = outcome.position();
+        double offsetsPerByte = (double) (log.endOffset() - log.startOffset()) / Math.max(1, log.sizeInBytes());
+        long wanted = log.endOffset() - (long) Math.ceil(UNREPLICATED_BYTES_MAX * offsetsPerByte);
+        return log.highWatermark() >= wanted
+                ? CompletableFuture.completedFuture(outcome)
+                : local.committed(local.tenure(), wanted, BACKPRESSURE_MS).handle((done, notYet) -> outcome);
     }
 
     @Override
@@ -95,7 +118,32 @@ final class LocalBroker implements LocalPartitions {
 
     @Override
     public CompletionStage<Position> truncateTo(MirrorPartition partition, long endOffset) {
-        return on(partition, local -> local.truncateTo(endOffset));
+        return truncate(partition, view -> Truncations.at(view, view.endIfTruncated(endOffset)));
+    }
+
+    private CompletionStage<Position> truncate(MirrorPartition partition, Function<LogView, Truncation> plan) {
+        return on(partition, local -> {
+            int tenure = local.tenure();
+            return CompletableFuture.supplyAsync(() -> plan.apply(local.view()), local.loop())
+                    .thenCompose(truncation -> local.truncateAlone(truncation)
+                            .thenCompose(alone -> alone.isPresent()
+                                    ? CompletableFuture.completedFuture(alone.get())
+                                    : changes.truncate(idOf(local), tenure, truncation)
+                                            .thenApply(done -> position(local, local.view()))));
+        });
+    }
+
+    private static PartitionId idOf(Partition local) {
+        return new PartitionId(local.topicId(), local.partition());
+    }
+
+    /** A partition that this broker no longer leads waits for itself, until the engine drops it. */
+    @Override
+    public List<Integer> replicasApart(MirrorPartition partition, boolean all) {
+        return partitions
+                .get(partition.topicId(), partition.partition())
+                .map(local -> local.followersApart(!all))
+                .orElse(List.of(cluster.nodeId()));
     }
 
     @Override
@@ -122,7 +170,7 @@ final class LocalBroker implements LocalPartitions {
 
     @Override
     public CompletionStage<Position> restartAt(MirrorPartition partition, long offset) {
-        return on(partition, local -> local.restartAt(offset));
+        return truncate(partition, view -> Truncation.restartAt(offset));
     }
 
     @Override
@@ -153,20 +201,22 @@ final class LocalBroker implements LocalPartitions {
 
     @Override
     public CompletionStage<Position> closeMirror(MirrorPartition partition, boolean writable) {
-        return on(partition, local -> writable ? release(local) : local.closeMirror());
+        return on(
+                partition,
+                local -> writable
+                        ? changes.release(idOf(local), local.tenure()).thenApply(done -> position(local, local.view()))
+                        : local.closeMirror());
     }
 
-    /** Checks and changes the mode in one task of the partition's loop, so that a new start cannot fall between the two. */
-    private CompletionStage<Position> release(Partition local) {
-        Supplier<CompletionStage<Position>> task = () -> partitions.isMirrored(local)
-                ? CompletableFuture.completedFuture(position(local, local.view()))
-                : local.mode(Mode.WRITABLE);
-        return CompletableFuture.supplyAsync(task, local.loop()).thenCompose(Function.identity());
+    /** Completes when the high watermark has reached the current log end. */
+    private static CompletionStage<Position> replicated(Partition local) {
+        return local.committed(local.tenure(), local.view().endOffset(), COMMIT_TIMEOUT_MS)
+                .thenApply(done -> position(local, local.view()));
     }
 
     @Override
     public CompletionStage<Position> force(MirrorPartition partition) {
-        return on(partition, local -> local.force().thenApply(forced -> position(local, local.view())));
+        return on(partition, local -> local.force().thenCompose(forced -> replicated(local)));
     }
 
     @Override
@@ -176,7 +226,8 @@ final class LocalBroker implements LocalPartitions {
 
     @Override
     public CompletionStage<Reset> resetProducers(MirrorPartition partition, int leaderEpoch) {
-        return on(partition, local -> local.resetProducers(leaderEpoch));
+        return on(partition, local -> local.resetProducers(leaderEpoch)
+                .thenCompose(reset -> replicated(local).thenApply(log -> new Reset(log, reset.maxProducerId()))));
     }
 
     @Override

@@ -7,15 +7,26 @@ import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.errors.NotEnoughReplicasException;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 
-/** A partition of an internal topic as a log of records. */
+/** A partition of an internal topic as a log of records, for one tenure of its leader. */
 final class PartitionRecords implements RecordLog {
+    private static final long COMMIT_TIMEOUT_MS = 10_000;
+
     private final Partition partition;
+    private final int tenure;
+    /** Records whose replication has failed can still be committed, so the log must be read again. */
+    private final AtomicInteger uncertainCommits = new AtomicInteger();
+
     private final InstantSource clock;
 
-    PartitionRecords(Partition partition, InstantSource clock) {
+    PartitionRecords(Partition partition, int tenure, InstantSource clock) {
+        this.tenure = tenure;
         this.partition = partition;
         this.clock = clock;
     }
@@ -32,7 +43,7 @@ final class PartitionRecords implements RecordLog {
 
     @Override
     public int renewals() {
-        return partition.renewals();
+        return partition.renewals() + uncertainCommits.get();
     }
 
     @Override
@@ -43,6 +54,13 @@ final class PartitionRecords implements RecordLog {
 
     @Override
     public CompletionStage<Long> append(List<StoreRow> rows) {
+        if (partition.tenure() != tenure) {
+            return CompletableFuture.failedFuture(new NotLeaderOrFollowerException("This broker no longer leads it."));
+        }
+        if (partition.underMinIsr()) {
+            return CompletableFuture.failedFuture(
+                    new NotEnoughReplicasException("Its ISR is below min.insync.replicas."));
+        }
         BatchBuilder batch = new BatchBuilder(Codec.NONE);
         long nowMs = clock.millis();
         rows.forEach(row -> batch.append(nowMs, row.key(), row.value()));
@@ -51,6 +69,13 @@ final class PartitionRecords implements RecordLog {
 
     @Override
     public CompletionStage<Void> force() {
-        return partition.force();
+        long endOffset = partition.view().endOffset();
+        return partition.force().thenCompose(forced -> partition
+                .committed(tenure, endOffset, COMMIT_TIMEOUT_MS)
+                .whenComplete((done, failure) -> {
+                    if (failure != null) {
+                        uncertainCommits.incrementAndGet();
+                    }
+                }));
     }
 }

@@ -32,6 +32,6 @@ interface RecordLog {
     /** All or none; completes with the offset of the first. */
     CompletionStage<Long> append(List<StoreRow> rows);
 
-    /** All that was appended so far is on disk. */
+    /** All that was appended so far is on disk, on all in-sync replicas. */
     CompletionStage<Void> force();
 }

@@ -3,8 +3,10 @@ package io.kagami.broker.mirror;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.mirrors.MirrorHandler;
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.mirror.StoredState;
+import io.kagami.broker.mirror.StateCalls.Rows;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
@@ -17,7 +19,6 @@ import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
 import io.kagami.protocol.MirrorMessages.LeaderEpochBump;
-import io.kagami.protocol.MirrorMessages.MirroredPosition;
 import io.kagami.protocol.MirrorMessages.PartitionEpoch;
 import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
@@ -29,12 +30,15 @@ import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -56,11 +60,11 @@ final class StateHandler {
     Map<Short, Handler> handlers() {
         return Map.of(
                 PrivateApi.READ_MIRROR_STATES.key(),
-                handler(PrivateApi.READ_MIRROR_STATES, body -> done(read((ReadMirrorStatesRequest) body))),
+                handler(PrivateApi.READ_MIRROR_STATES, body -> read((ReadMirrorStatesRequest) body)),
                 PrivateApi.WRITE_MIRROR_STATES.key(),
                 handler(PrivateApi.WRITE_MIRROR_STATES, body -> write((WriteMirrorStatesRequest) body)),
                 PrivateApi.READ_MIRROR_OFFSETS.key(),
-                handler(PrivateApi.READ_MIRROR_OFFSETS, body -> done(offsets((ReadMirrorOffsetsRequest) body))),
+                handler(PrivateApi.READ_MIRROR_OFFSETS, body -> offsets((ReadMirrorOffsetsRequest) body)),
                 PrivateApi.BUMP_LEADER_EPOCHS.key(),
                 handler(PrivateApi.BUMP_LEADER_EPOCHS, body -> bump((BumpLeaderEpochsRequest) body)));
     }
@@ -84,20 +88,33 @@ final class StateHandler {
                 : new Refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror '" + mirror + "'.");
     }
 
-    private ReadMirrorStatesResponse read(ReadMirrorStatesRequest asked) {
+    private CompletionStage<ReadMirrorStatesResponse> read(ReadMirrorStatesRequest asked) {
         Refused refusal = refusal(asked.mirror());
         if (refusal != null) {
-            return new ReadMirrorStatesResponse(refusal.errorCode(), refusal.getMessage(), List.of());
+            return done(new ReadMirrorStatesResponse(refusal.errorCode(), refusal.getMessage(), List.of()));
         }
-        List<StoredMirrorState> found = new ArrayList<>();
-        for (TopicImage topic : cluster.image().topics().values()) {
-            boolean wanted = asked.topicIds().isEmpty() || asked.topicIds().contains(topic.id());
-            for (int p = 0; wanted && asked.mirror().equals(topic.mirror()) && p < topic.partitions(); p++) {
-                int partition = p;
-                states.stored(topic, p).ifPresent(stored -> found.add(told(topic.id(), partition, stored)));
-            }
-        }
-        return new ReadMirrorStatesResponse((short) 0, null, found);
+        Stream<TopicImage> topics = cluster.image().topics().values().stream()
+                .filter(topic -> asked.mirror().equals(topic.mirror()))
+                .filter(topic -> asked.topicIds().isEmpty() || asked.topicIds().contains(topic.id()));
+        return readAll(topics, (id, rows) -> Optional.ofNullable(rows.state())
+                        .map(stored -> told(id.topicId(), id.partition(), stored)))
+                .handle((found, failure) -> failure == null
+                        ? new ReadMirrorStatesResponse((short) 0, null, found)
+                        : new ReadMirrorStatesResponse(
+                                Errors.COORDINATOR_NOT_AVAILABLE.code(),
+                                Causes.of(failure).getMessage(),
+                                List.of()));
+    }
+
+    private <T> CompletionStage<List<T>> readAll(
+            Stream<TopicImage> topics, BiFunction<PartitionId, Rows, Optional<T>> pick) {
+        List<CompletableFuture<Optional<T>>> reads = topics.flatMap(topic ->
+                        IntStream.range(0, topic.partitions()).mapToObj(number -> new PartitionId(topic.id(), number)))
+                .map(id -> states.read(id).thenApply(rows -> pick.apply(id, rows)))
+                .toList();
+        return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new))
+                .thenApply(all ->
+                        reads.stream().flatMap(read -> read.join().stream()).toList());
     }
 
     private static StoredMirrorState told(Uuid topicId, int partition, StoredState stored) {
@@ -149,30 +166,24 @@ final class StateHandler {
         return cluster.image().topic(topicId).map(TopicImage::name).orElse("");
     }
 
-    private ReadMirrorOffsetsResponse offsets(ReadMirrorOffsetsRequest asked) {
+    private CompletionStage<ReadMirrorOffsetsResponse> offsets(ReadMirrorOffsetsRequest asked) {
         if (!states.isLoaded()) {
-            return new ReadMirrorOffsetsResponse(
+            return done(new ReadMirrorOffsetsResponse(
                     Errors.COORDINATOR_LOAD_IN_PROGRESS.code(),
                     "The last mirrored offsets are still loading.",
-                    List.of());
+                    List.of()));
         }
-        if (!states.readableHere()) {
-            return new ReadMirrorOffsetsResponse(
-                    Errors.NOT_COORDINATOR.code(),
-                    "The last mirrored offsets are on the node that leads " + InternalTopic.STATE + ".",
-                    List.of());
-        }
-        List<MirroredPosition> found = new ArrayList<>();
-        for (Uuid topicId : asked.topicIds()) {
-            int partitions =
-                    cluster.image().topic(topicId).map(TopicImage::partitions).orElse(0);
-            for (int p = 0; p < partitions; p++) {
-                int partition = p;
-                states.lastPosition(asked.sourceClusterId(), topicId, p)
-                        .ifPresent(at -> found.add(MirrorHandler.position(topicId, partition, at)));
-            }
-        }
-        return new ReadMirrorOffsetsResponse((short) 0, null, found);
+        return readAll(
+                        asked.topicIds().stream().flatMap(id -> cluster.image().topic(id).stream()),
+                        (id, rows) -> Optional.ofNullable(asked.sourceClusterId())
+                                .map(rows.positions()::get)
+                                .map(at -> MirrorHandler.position(id.topicId(), id.partition(), at)))
+                .handle((found, failure) -> failure == null
+                        ? new ReadMirrorOffsetsResponse((short) 0, null, found)
+                        : new ReadMirrorOffsetsResponse(
+                                Errors.COORDINATOR_NOT_AVAILABLE.code(),
+                                Causes.of(failure).getMessage(),
+                                List.of()));
     }
 
     private CompletionStage<PartitionEpochsResponse> bump(BumpLeaderEpochsRequest asked) {

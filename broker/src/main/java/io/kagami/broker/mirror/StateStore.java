@@ -1,17 +1,21 @@
 package io.kagami.broker.mirror;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.CurrentImage;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.Mirroring;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.OffsetRetention;
-import io.kagami.broker.core.mirror.FencedWrite;
-import io.kagami.broker.core.mirror.StateTable;
 import io.kagami.broker.core.mirror.StoreKey;
-import io.kagami.broker.core.mirror.StoreRow;
-import io.kagami.broker.core.mirror.StoredState;
-import io.kagami.broker.partition.Partition;
+import io.kagami.broker.core.mirror.StoredKeys;
+import io.kagami.broker.mirror.StateCalls.Rows;
+import io.kagami.broker.mirror.StateCalls.Writer;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
@@ -19,7 +23,6 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
-import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorError;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -28,146 +31,69 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Partition states, last positions, cuts and offsets seen at sources, in {@code __mirror_state}. States of topics that are gone, or belong to another mirror now, are
- * forgotten; positions of topics that are gone as well. Thread-safe; nothing blocks.
+ * {@code __mirror_state} as this broker's mirrors use it. Writes go to the leader of their shard. Reads come from a copy of what belongs to the
+ * partitions that this broker leads and the mirrors that it coordinates, which nobody else writes. Thread-safe; nothing blocks.
  */
 final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(StateStore.class);
+    /** The copy of one partition's records, and the tenure in which they were read. */
+    private record Claim(int tenure, Rows rows) {}
 
     private final Cluster cluster;
-    private final Partitions partitions;
     private final InternalTopic topic;
-    private final InstantSource clock;
-    private final Executor later;
+    private final StateShards local;
+    private final ShardRouter<StateCalls> router;
+    private final CurrentImage currentImage;
     private final CompletableFuture<Void> loaded = new CompletableFuture<>();
-    private final Set<String> sources = ConcurrentHashMap.newKeySet();
-    /** Null unless the topic exists and this broker leads all its partitions. */
-    private volatile Shards shards;
-    /** The topic may be in the metadata a moment before it is open here. */
-    private final CompletableFuture<Void> opened = new CompletableFuture<>();
+    private final Map<PartitionId, Claim> claims = new ConcurrentHashMap<>();
+    /** By mirror. */
+    private final Map<String, Map<StoreKey.OfSynced, Long>> offsets = new ConcurrentHashMap<>();
 
-    private volatile boolean closed;
-
-    private record Shards(List<Partition> logs, List<Shard> list) {
-        Shard of(StoreKey key) {
-            return list.get(key.shard(list.size()));
-        }
-    }
-
-    private record Shard(Held held, GroupCommit<Writes> commits) {}
-
-    private static StateTable emptyTable() {
-        return new StateTable(
-                new ConcurrentHashMap<>(),
-                new ConcurrentHashMap<>(),
-                new ConcurrentHashMap<>(),
-                new ConcurrentHashMap<>());
-    }
-
-    /** What one partition holds; another one takes its place when the log has to be read again. */
-    private final class Held implements GroupCommit.Contents<Writes> {
-        private volatile StateTable shown = emptyTable();
-        private StateTable reading = shown;
-
-        @Override
-        public void clear() {
-            reading = emptyTable();
-        }
-
-        @Override
-        public void replay(long offset, byte[] key, byte[] value) {
-            reading.replay(key, value);
-        }
-
-        @Override
-        public void loaded() {
-            reading.positions().keySet().forEach(key -> sources.add(key.sourceClusterId()));
-            shown = reading;
-        }
-
-        @Override
-        public Writes begin() {
-            return new Writes(shown.begin());
-        }
-    }
-
-    private record Writes(StateTable.Batch batch) implements GroupCommit.Batch {
-        @Override
-        public List<StoreRow> rows() {
-            return batch.rows();
-        }
-
-        @Override
-        public void apply(long baseOffset) {
-            batch.apply();
-        }
-    }
-
-    StateStore(Cluster cluster, Partitions partitions, InternalTopic topic, InstantSource clock, Executor later) {
+    StateStore(
+            Cluster cluster,
+            Partitions partitions,
+            NodeCalls calls,
+            InternalTopic topic,
+            InstantSource clock,
+            Executor later) {
         this.cluster = cluster;
-        this.partitions = partitions;
         this.topic = topic;
-        this.clock = clock;
-        this.later = later;
+        this.local = new StateShards(cluster, partitions, topic, clock, later);
+        this.router = new ShardRouter<>(cluster, calls, topic.name(), StateCalls.class, local);
+        this.currentImage = new CurrentImage(cluster);
     }
 
     /** Partitions must follow the cluster already. */
     void start() {
         cluster.listen(this::onImage);
-        if (shards == null) {
-            loaded.complete(null); // nothing was ever stored, or it is on another broker
-        }
-    }
-
-    /** On the raft loop. */
-    private void onImage(ClusterImage before, ClusterImage after) {
-        if (closed || before.topics() == after.topics()) {
-            return;
-        }
-        TopicImage image = after.topics().get(topic.name());
-        Shards known = shards;
-        List<Partition> led = image == null ? List.of() : InternalTopic.ledHere(image, partitions);
-        if (known != null && !known.logs().equals(led)) {
-            shards = null;
-            known.list().forEach(each -> each.commits().close());
-        }
-        if (led.isEmpty()) {
-            loaded.complete(null);
-        } else if (shards == null) {
-            open(led);
+        if (cluster.image().brokers().singleNode()) {
+            local.loaded().thenRun(() -> loaded.complete(null));
         } else {
-            forgetChanged(before, after);
+            loaded.complete(null);
         }
     }
 
-    private void open(List<Partition> logs) {
-        List<Shard> list = new ArrayList<>();
-        for (Partition partition : logs) {
-            Held held = new Held();
-            list.add(new Shard(held, new GroupCommit<>(new PartitionRecords(partition, clock), held, later)));
+    private void onImage(ClusterImage before, ClusterImage after) {
+        local.onImage(before, after);
+        if (before.topics() != after.topics()) {
+            claims.keySet().removeIf(id -> after.partition(id)
+                    .filter(led -> led.ledBy(cluster.nodeId()))
+                    .isEmpty());
         }
-        Shards open = new Shards(logs, List.copyOf(list));
-        shards = open;
-        list.forEach(each -> each.commits().start());
-        opened.complete(null);
-        CompletableFuture.allOf(
-                        list.stream().map(each -> each.commits().loaded()).toArray(CompletableFuture<?>[]::new))
-                .thenRun(() -> {
-                    forgetStale();
-                    loaded.complete(null);
-                });
+        offsets.keySet().retainAll(after.mirrors().keySet());
+        if (StoredKeys.anyEnded(before, after)) {
+            offsets.values().forEach(copy -> copy.keySet().removeIf(key -> !StoredKeys.isCurrent(after, key)));
+        }
     }
 
     @Override
@@ -175,96 +101,142 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
         return loaded;
     }
 
-    /** Whether all that was stored is known. */
+    /** False while a single node reads its shards at startup. */
     boolean isLoaded() {
         return loaded.isDone();
     }
 
-    /** Whether the stored state can be read on this broker, or none exists. A node of a larger cluster may have opened it only just now. */
-    boolean readableHere() {
-        Shards open = shards;
-        return open == null
-                ? topic.image().isEmpty()
-                : open.list().stream().allMatch(each -> each.commits().loaded().isDone());
+    private static PartitionId idOf(MirrorPartition partition) {
+        return new PartitionId(partition.topicId(), partition.partition());
+    }
+
+    /** From the shard's leader. */
+    CompletableFuture<Rows> read(PartitionId id) {
+        return topic.partitions() == 0
+                ? CompletableFuture.completedFuture(Rows.NONE)
+                : router.call(local.shardOf(id), shard -> shard.read(id));
     }
 
     @Override
-    public Map<MirrorPartition, PartitionState> states(String mirror) {
-        Map<MirrorPartition, PartitionState> states = new HashMap<>();
-        for (TopicImage each : cluster.image().topics().values()) {
-            if (mirror.equals(each.mirror())) {
-                for (int p = 0; p < each.partitions(); p++) {
-                    MirrorPartition id = new MirrorPartition(mirror, each.name(), each.id(), p);
-                    state(each, p).ifPresent(state -> states.put(id, state));
-                }
-            }
+    public CompletionStage<Void> load(MirrorPartition partition) {
+        PartitionId id = idOf(partition);
+        PartitionImage led = cluster.image()
+                .partition(id)
+                .filter(image -> image.ledBy(cluster.nodeId()))
+                .orElse(null);
+        if (led == null) {
+            return refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "this node does not lead " + partition);
         }
-        return states;
+        return read(id).thenAccept(rows -> claims.merge(
+                id,
+                new Claim(led.electedEpoch(), rows),
+                (known, fresh) -> new Claim(Math.max(known.tenure(), fresh.tenure()), newer(known.rows(), rows))));
+    }
+
+    private static Rows newer(Rows known, Rows fresh) {
+        return fresh.version() >= known.version() ? fresh : known;
+    }
+
+    /** Empty of content unless the partition is loaded. */
+    private Rows rows(Uuid topicId, int partition) {
+        Claim claim = claims.get(new PartitionId(topicId, partition));
+        boolean current = claim != null
+                && cluster.image()
+                        .topic(topicId)
+                        .filter(image -> image.incarnation() == claim.rows().incarnation())
+                        .isPresent();
+        return current ? claim.rows() : Rows.NONE;
     }
 
     @Override
     public Optional<PartitionState> state(MirrorPartition partition) {
-        return cluster.image()
-                .topic(partition.topicId())
-                .filter(image -> partition.mirror().equals(image.mirror()))
-                .flatMap(image -> state(image, partition.partition()));
+        Rows rows = rows(partition.topicId(), partition.partition());
+        return rows.state() != null && partition.mirror().equals(rows.mirror())
+                ? Optional.of(rows.state().state())
+                : Optional.empty();
     }
 
-    private Optional<PartitionState> state(TopicImage image, int partition) {
-        return stored(image, partition).map(StoredState::state);
-    }
-
-    /** Of a topic that belongs to a mirror. */
-    Optional<StoredState> stored(TopicImage image, int partition) {
-        Shards open = shards;
-        if (open == null) {
-            return Optional.empty();
-        }
-        StoreKey.OfState key = new StoreKey.OfState(image.mirror(), image.id(), image.incarnation(), partition);
-        return Optional.ofNullable(open.of(key).held().shown.states().get(key));
-    }
-
-    /** Null when none is known. */
+    /** Null unless the partition is loaded here and has a state. */
     Phase phase(TopicImage image, int partition) {
         return image.mirror() == null
                 ? null
-                : state(image, partition).map(PartitionState::phase).orElse(null);
+                : state(new MirrorPartition(image.mirror(), image.name(), image.id(), partition))
+                        .map(PartitionState::phase)
+                        .orElse(null);
     }
 
-    /**
-     * Whether no mirror has anything to do with the topic any more: it is to be stopped, and is in all its partitions.
-     *
-     * @throws Refused while that is not known yet
-     */
-    boolean stopped(TopicImage image) {
-        if (image.mirror() == null) {
-            return true;
-        }
-        if (image.mirrored()) {
-            return false;
-        }
-        if (!isLoaded()) {
-            throw new Refused(
-                    Errors.COORDINATOR_LOAD_IN_PROGRESS.code(),
-                    "Mirror state is still loading from " + topic.name() + ": try again.");
-        }
-        for (int p = 0; p < image.partitions(); p++) {
-            if (phase(image, p) != Phase.STOPPED) {
-                return false; // without a state the stop has not come to it yet, and would close the log of a new run
-            }
-        }
-        return true;
+    @Override
+    public Optional<LastPosition> lastPosition(String sourceClusterId, Uuid topicId, int partition) {
+        return position(rows(topicId, partition), sourceClusterId);
+    }
+
+    /** The cluster id is null for a source that has none. */
+    private static Optional<LastPosition> position(Rows rows, String sourceClusterId) {
+        return Optional.ofNullable(sourceClusterId).map(rows.positions()::get);
+    }
+
+    @Override
+    public Cuts cuts(Uuid topicId, int partition) {
+        return rows(topicId, partition).cuts();
+    }
+
+    /** A node that was paused could otherwise respond with the records that it had as a shard's former leader. */
+    @Override
+    public CompletionStage<KnownCommon.Memory> readMemory(String clusterId, Uuid topicId, int partition) {
+        return loaded.thenCompose(done -> currentImage.get())
+                .thenCompose(image -> read(new PartitionId(topicId, partition)))
+                .thenApply(rows -> new KnownCommon.Memory(position(rows, clusterId), rows.cuts()));
+    }
+
+    private <T> CompletionStage<T> write(
+            Writer writer, Function<StateCalls, CompletionStage<T>> change, Function<T, Rows> rowsOf) {
+        PartitionId id = writer.partition();
+        return topic.ensure()
+                .thenCompose(exists -> router.call(local.shardOf(id), change))
+                .thenApply(result -> {
+                    claims.computeIfPresent(
+                            id, (key, claim) -> new Claim(claim.tenure(), newer(claim.rows(), rowsOf.apply(result))));
+                    return result;
+                });
+    }
+
+    private CompletionStage<Rows> write(
+            Uuid topicId, int partition, BiFunction<StateCalls, Writer, CompletionStage<Rows>> change) {
+        return asLeader(
+                new PartitionId(topicId, partition),
+                writer -> write(writer, shard -> change.apply(shard, writer), Function.identity()));
+    }
+
+    private <T> CompletionStage<T> asLeader(PartitionId id, Function<Writer, CompletionStage<T>> work) {
+        Claim claim = claims.get(id);
+        return claim == null
+                ? refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "this node no longer leads the partition")
+                : work.apply(new Writer(id, cluster.nodeId(), claim.tenure()));
     }
 
     @Override
     public CompletionStage<PartitionState> propose(
             MirrorPartition partition, PartitionState next, int expectedStateEpoch) {
-        return propose(partition, next, expectedStateEpoch, -1);
+        int leaderEpoch = cluster.image()
+                .partition(idOf(partition))
+                .map(PartitionImage::leaderEpoch)
+                .orElse(-1);
+        return asLeader(idOf(partition), writer -> propose(writer, partition, next, expectedStateEpoch, leaderEpoch));
     }
 
-    /** @param writerEpoch leader epoch that the writer knows itself to have; -1 = the one that there is */
+    /** For WriteMirrorStates, whose sender names its leader epoch. */
     CompletionStage<PartitionState> propose(
-            MirrorPartition partition, PartitionState next, int expectedStateEpoch, int writerEpoch) {
+            MirrorPartition partition, PartitionState next, int expectedStateEpoch, int leaderEpoch) {
+        return propose(
+                new Writer(idOf(partition), cluster.nodeId(), Writer.ANY_TENURE),
+                partition,
+                next,
+                expectedStateEpoch,
+                leaderEpoch);
+    }
+
+    private CompletionStage<PartitionState> propose(
+            Writer writer, MirrorPartition partition, PartitionState next, int expectedStateEpoch, int leaderEpoch) {
         TopicImage image = cluster.image().topic(partition.topicId()).orElse(null);
         if (image == null || partition.partition() < 0 || partition.partition() >= image.partitions()) {
             return refused(Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "There is no partition " + partition + ".");
@@ -274,25 +246,16 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
                     MirrorError.TOPIC_NOT_IN_CLUSTER_MIRROR.code(),
                     "Topic '" + image.name() + "' does not belong to the mirror '" + partition.mirror() + "'.");
         }
-        StoreKey.OfState key = new StoreKey.OfState(
-                partition.mirror(), partition.topicId(), image.incarnation(), partition.partition());
-        int leaderEpoch = writerEpoch < 0 ? image.leaderEpochs().get(partition.partition()) : writerEpoch;
-        return write(key, writes -> writes.batch().propose(key, next, leaderEpoch, expectedStateEpoch));
-    }
-
-    /** Partitions that a stopped topic gets from a client: no mirror ever has to do with them. Completes when that is on disk. */
-    CompletionStage<Void> stoppedFromTheBeginning(TopicImage image, int partitions) {
-        List<CompletableFuture<?>> writes = new ArrayList<>();
-        PartitionState stopped = new PartitionState(Phase.STOPPED, 0, null, 0, null);
-        for (int p = image.partitions(); p < partitions; p++) {
-            StoreKey.OfState key = new StoreKey.OfState(image.mirror(), image.id(), image.incarnation(), p);
-            writes.add(write(key, writing -> {
-                        writing.batch().replace(key, stopped);
-                        return null;
-                    })
-                    .toCompletableFuture());
-        }
-        return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new));
+        return write(
+                        writer,
+                        shard -> shard.propose(writer, partition.mirror(), next, leaderEpoch, expectedStateEpoch),
+                        StateCalls.Proposed::rows)
+                .thenApply(proposed -> {
+                    if (proposed.error() != 0) {
+                        throw new Fenced(proposed.error(), proposed.message());
+                    }
+                    return proposed.accepted();
+                });
     }
 
     private static <T> CompletionStage<T> refused(short error, String message) {
@@ -300,276 +263,116 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
     }
 
     @Override
-    public Optional<LastPosition> lastPosition(String sourceClusterId, Uuid topicId, int partition) {
-        Shards open = shards;
-        if (open == null) {
-            return Optional.empty();
-        }
-        StoreKey.OfPosition key = new StoreKey.OfPosition(sourceClusterId, topicId, partition);
-        return Optional.ofNullable(open.of(key).held().shown.positions().get(key))
-                .filter(position -> current(key, position));
-    }
-
-    @Override
     public CompletionStage<LastPosition> putLastPosition(
             String sourceClusterId, Uuid topicId, int partition, LastPosition position) {
-        sources.add(sourceClusterId);
-        StoreKey.OfPosition key = new StoreKey.OfPosition(sourceClusterId, topicId, partition);
-        return write(key, writes -> writes.batch().put(key, position));
+        return write(topicId, partition, (shard, writer) -> shard.putPosition(writer, sourceClusterId, position))
+                .thenApply(rows -> position(rows, sourceClusterId)
+                        .orElseThrow(() -> new Refused(
+                                Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "The partition no longer exists.")));
     }
 
     @Override
     public CompletionStage<Void> lowerPositions(Uuid topicId, int partition, long endOffset) {
-        StoreKey.OfCuts cuts = cutsKey(topicId, partition);
-        if (cuts == null) {
-            return CompletableFuture.completedFuture(null);
-        }
-        // all that is kept of a partition is in the same shard
-        return write(cuts, writes -> {
-            writes.batch().cut(cuts, endOffset, clock.millis());
-            for (String source : sources) {
-                writes.batch().lower(new StoreKey.OfPosition(source, topicId, partition), endOffset);
-            }
-            return null;
-        });
+        return write(topicId, partition, (shard, writer) -> shard.lowerPositions(writer, endOffset))
+                .thenApply(rows -> null);
     }
 
     @Override
-    public Cuts cuts(Uuid topicId, int partition) {
-        Shards open = shards;
-        StoreKey.OfCuts key = open == null ? null : cutsKey(topicId, partition);
-        return key == null ? Cuts.NONE : open.of(key).held().shown.cuts().getOrDefault(key, Cuts.NONE);
+    public CompletionStage<Void> load(String mirror) {
+        Map<StoreKey.OfSynced, Long> copy = new ConcurrentHashMap<>();
+        return CompletableFuture.allOf(IntStream.range(0, topic.partitions())
+                        .mapToObj(number -> router.call(number, shard -> shard.readOffsets(number, mirror))
+                                .thenAccept(copy::putAll))
+                        .toArray(CompletableFuture<?>[]::new))
+                .thenRun(() -> {
+                    copy.keySet().removeIf(key -> !StoredKeys.isCurrent(cluster.image(), key));
+                    offsets.put(mirror, copy);
+                });
     }
 
-    /** Null when the topic is gone. */
-    private StoreKey.OfCuts cutsKey(Uuid topicId, int partition) {
+    /** Empty when the topic is gone. */
+    private Optional<StoreKey.OfSynced> storeKey(String mirror, Key key) {
         return cluster.image()
-                .topic(topicId)
-                .map(image -> new StoreKey.OfCuts(topicId, image.incarnation(), partition))
-                .orElse(null);
+                .topic(key.topicId())
+                .map(image -> new StoreKey.OfSynced(
+                        mirror, key.group(), key.topicId(), image.incarnation(), key.partition()));
     }
 
     @Override
     public OptionalLong last(String mirror, Key key) {
-        Shards open = shards;
-        StoreKey.OfSynced stored = open == null ? null : synced(mirror, key);
-        Long offset =
-                stored == null ? null : open.of(stored).held().shown.synced().get(stored);
-        return offset == null ? OptionalLong.empty() : OptionalLong.of(offset);
+        Long value;
+        if (key.group() == null) {
+            Rows rows = rows(key.topicId(), key.partition());
+            value = mirror.equals(rows.mirror()) ? rows.completeness() : null;
+        } else {
+            value = storeKey(mirror, key)
+                    .map(offsets.getOrDefault(mirror, Map.of())::get)
+                    .orElse(null);
+        }
+        return value == null ? OptionalLong.empty() : OptionalLong.of(value);
     }
 
     @Override
     public List<Key> groupKeys(String mirror) {
-        Shards open = shards;
-        return open == null
-                ? List.of()
-                : open.list().stream()
-                        .flatMap(shard -> shard.held().shown.synced().keySet().stream())
-                        .filter(key -> key.group() != null && key.mirror().equals(mirror) && current(key))
-                        .map(key -> new Key(key.group(), key.topicId(), key.partition()))
-                        .toList();
-    }
-
-    /** See {@link OffsetRetention}. The time of the stop is in the last mirrored position, which outlives the mirror. */
-    long retentionStartMs(String group, String topicName, int partition) {
-        TopicImage image = cluster.image().topics().get(topicName);
-        if (image == null) {
-            return OffsetRetention.NO_DELAY;
-        }
-        boolean mirrored = image.mirror() != null && (image.mirrored() || phase(image, partition) != Phase.STOPPED);
-        if (!isLoaded()
-                || (mirrored
-                        && last(image.mirror(), new Key(group, image.id(), partition))
-                                .isPresent())) {
-            return OffsetRetention.NOT_STARTED;
-        }
-        return sources.stream()
-                .flatMap(source -> lastPosition(source, image.id(), partition).stream())
-                .mapToLong(LastPosition::stoppedAtMs)
-                .max()
-                .orElse(OffsetRetention.NO_DELAY);
-    }
-
-    /** Null when the topic is gone. */
-    private StoreKey.OfSynced synced(String mirror, Key key) {
-        return cluster.image()
-                .topic(key.topicId())
-                .map(image ->
-                        new StoreKey.OfSynced(mirror, key.group(), key.topicId(), image.incarnation(), key.partition()))
-                .orElse(null);
+        return offsets.getOrDefault(mirror, Map.of()).keySet().stream()
+                .map(key -> new Key(key.group(), key.topicId(), key.partition()))
+                .toList();
     }
 
     @Override
     public CompletionStage<Void> put(String mirror, Map<Key, Long> values) {
-        List<CompletableFuture<?>> writes = new ArrayList<>();
-        values.forEach((key, offset) -> {
-            StoreKey.OfSynced stored = synced(mirror, key);
-            if (stored != null) {
-                writes.add(write(stored, batch -> {
-                            batch.batch().put(stored, offset);
-                            return null;
-                        })
-                        .toCompletableFuture());
-            }
-        });
-        return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new));
-    }
-
-    private <T> CompletionStage<T> write(StoreKey key, GroupCommit.Write<Writes, T> write) {
-        if (closed) {
-            return CompletableFuture.failedFuture(new IllegalStateException(topic.name() + " is closed"));
-        }
-        CompletionStage<T> written = shards != null
-                ? submit(key, write)
-                : topic.ensure().thenCompose(there -> opened).thenCompose(open -> submit(key, write));
-        CompletableFuture<T> outcome = new CompletableFuture<>();
-        written.whenComplete((value, failure) -> {
-            if (failure == null) {
-                outcome.complete(value);
-            } else {
-                Throwable cause = Causes.of(failure);
-                outcome.completeExceptionally(
-                        cause instanceof FencedWrite fenced
-                                ? new Fenced(fenced.error().code(), fenced.getMessage())
-                                : cause);
-            }
-        });
-        return outcome;
-    }
-
-    private <T> CompletionStage<T> submit(StoreKey key, GroupCommit.Write<Writes, T> write) {
-        Shards open = shards;
-        return open == null
-                ? refused(Errors.NOT_COORDINATOR.code(), "This broker does not lead " + topic.name() + ".")
-                : open.of(key).commits().submit(write);
-    }
-
-    /** Empty while the state is on another broker. */
-    private List<Shard> openShards() {
-        Shards open = shards;
-        return open == null ? List.of() : open.list();
-    }
-
-    private boolean current(StoreKey key) {
-        TopicImage image = cluster.image().topic(key.topicId()).orElse(null);
-        if (image == null || key.partition() >= image.partitions()) {
-            return false;
-        }
-        if (key instanceof StoreKey.OfSynced of) {
-            return of.incarnation() == image.incarnation() && of.mirror().equals(image.mirror());
-        }
-        if (key instanceof StoreKey.OfCuts of) {
-            return of.incarnation() == image.incarnation();
-        }
-        return !(key instanceof StoreKey.OfState of)
-                || (of.incarnation() == image.incarnation() && of.mirror().equals(image.mirror()));
-    }
-
-    /** A position that is older than the topic is of another one that had the same id. */
-    private boolean current(StoreKey.OfPosition key, LastPosition position) {
-        return current(key)
-                && position.stopId()
-                        >= cluster.image().topic(key.topicId()).orElseThrow().incarnation();
-    }
-
-    private void forgetChanged(ClusterImage before, ClusterImage after) {
-        for (TopicImage was : before.topics().values()) {
-            TopicImage now = after.topics().get(was.name());
-            if (was.equals(now)) {
-                continue;
-            }
-            boolean same = now != null && now.id().equals(was.id()) && now.incarnation() == was.incarnation();
-            boolean sameMirror = same && (was.mirror() == null || was.mirror().equals(now.mirror()));
-            if (!(same && sameMirror)) {
-                forgetSynced(was.id());
-            }
-            for (int p = 0; p < was.partitions() && !(same && sameMirror); p++) {
-                if (was.mirror() != null) {
-                    forget(new StoreKey.OfState(was.mirror(), was.id(), was.incarnation(), p));
+        return topic.ensure().thenCompose(exists -> {
+            List<CompletableFuture<?>> writes = new ArrayList<>();
+            Map<Integer, Map<StoreKey.OfSynced, Long>> byShard = new HashMap<>();
+            values.forEach((key, value) -> storeKey(mirror, key).ifPresent(stored -> {
+                if (key.group() == null) {
+                    writes.add(write(
+                                    key.topicId(),
+                                    key.partition(),
+                                    (shard, writer) -> shard.putCompleteness(writer, stored, value))
+                            .toCompletableFuture());
+                } else {
+                    byShard.computeIfAbsent(stored.shard(topic.partitions()), number -> new HashMap<>())
+                            .put(stored, value);
                 }
-                if (!same) {
-                    forget(new StoreKey.OfCuts(was.id(), was.incarnation(), p));
-                    for (String source : sources) {
-                        forgetPosition(new StoreKey.OfPosition(source, was.id(), p));
-                    }
-                }
-            }
-        }
-    }
-
-    /** What a crash or a fault kept from being forgotten in its time. */
-    private void forgetStale() {
-        for (Shard shard : openShards()) {
-            StateTable table = shard.held().shown;
-            table.states().keySet().forEach(key -> {
-                if (!current(key)) {
-                    forget(key);
-                }
-            });
-            table.synced().keySet().forEach(key -> {
-                if (!current(key)) {
-                    forget(key);
-                }
-            });
-            table.cuts().keySet().forEach(key -> {
-                if (!current(key)) {
-                    forget(key);
-                }
-            });
-            table.positions().forEach((key, position) -> {
-                if (!current(key, position)) {
-                    forgetPosition(key);
-                }
-            });
-        }
-    }
-
-    private void forget(StoreKey key) {
-        forget(key, () -> !current(key));
-    }
-
-    private void forgetSynced(Uuid topicId) {
-        for (Shard shard : openShards()) {
-            shard.held().shown.synced().keySet().stream()
-                    .filter(key -> key.topicId().equals(topicId))
-                    .forEach(key -> forget(key, () -> !current(key)));
-        }
-    }
-
-    private void forgetPosition(StoreKey.OfPosition key) {
-        forget(key, () -> {
-            Shards open = shards;
-            LastPosition position =
-                    open == null ? null : open.of(key).held().shown.positions().get(key);
-            return position != null && !current(key, position);
+            }));
+            Map<StoreKey.OfSynced, Long> copy = offsets.getOrDefault(mirror, new ConcurrentHashMap<>());
+            byShard.forEach((number, some) ->
+                    writes.add(router.call(number, shard -> shard.putOffsets(number, cluster.nodeId(), mirror, some))
+                            .thenRun(() -> copy.putAll(some))));
+            return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new));
         });
     }
 
-    private void forget(StoreKey key, BooleanSupplier stillDue) {
-        submit(key, writes -> {
-                    if (stillDue.getAsBoolean()) {
-                        writes.batch().forget(key);
-                    }
-                    return null;
-                })
-                .whenComplete((done, failure) -> {
-                    if (failure != null && !closed && shards != null) {
-                        LOG.atWarn()
-                                .addKeyValue("key", key)
-                                .addKeyValue("reason", failure.toString())
-                                .log("Failed to delete obsolete mirror state; retrying");
-                        later.execute(() -> forget(key, stillDue));
-                    }
-                });
+    /**
+     * See {@link OffsetRetention}. In a cluster, the group's coordinator does not know which groups are synced, so it keeps the offsets of all of
+     * them while the partition is mirrored.
+     */
+    long retentionStartMs(String group, String topicName, int partition) {
+        TopicImage image = cluster.image().topics().get(topicName);
+        if (image == null || partition >= image.partitions()) {
+            return OffsetRetention.NO_DELAY;
+        }
+        Mirroring mirroring = image.partition(partition).mirroring();
+        boolean singleNode = cluster.image().brokers().singleNode();
+        if (!isLoaded()
+                || (mirroring.readOnly()
+                        && (!singleNode
+                                || local.hasHere(new StoreKey.OfSynced(
+                                        image.mirror(), group, image.id(), image.incarnation(), partition))))) {
+            return OffsetRetention.NOT_STARTED;
+        }
+        // Positions also exist for stops from before releases were recorded.
+        return local.rowsHere(new PartitionId(image.id(), partition)).stream()
+                .flatMap(rows -> rows.positions().values().stream())
+                .mapToLong(LastPosition::stoppedAtMs)
+                .max()
+                .orElse(mirroring.releasedAtMs() < 0 ? OffsetRetention.NO_DELAY : mirroring.releasedAtMs());
     }
 
     /** Before the partitions close. What is being written still ends. */
     @Override
     public void close() {
-        closed = true;
-        Shards open = shards;
-        if (open != null) {
-            open.list().forEach(each -> each.commits().close());
-        }
+        local.close();
     }
 }

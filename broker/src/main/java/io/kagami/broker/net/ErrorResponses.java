@@ -73,7 +73,7 @@ public final class ErrorResponses {
             case READ_MIRROR_STATES -> new ReadMirrorStatesResponse(code, message, List.of());
             case READ_MIRROR_OFFSETS -> new ReadMirrorOffsetsResponse(code, message, List.of());
             case WRITE_MIRROR_STATES, BUMP_LEADER_EPOCHS -> new PartitionEpochsResponse(code, message, List.of());
-            case NODE_MESSAGES -> new NodeMessagesResponse(code, message, null);
+            case NODE_MESSAGES, NODE_CALLS -> new NodeMessagesResponse(code, message, null);
             default -> new MirrorResponse(code, message, List.of(), List.of());
         };
     }

@@ -1,7 +1,11 @@
 package io.kagami.broker.partition;
 
+import io.kagami.broker.core.cluster.Mirroring;
+import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.cluster.Truncation;
 import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.log.Appended;
 import io.kagami.log.LogOptions;
@@ -19,6 +23,7 @@ import io.kagami.mirror.ports.LocalPartitions.Reset;
 import io.kagami.mirror.ports.LocalPartitions.Result;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -70,8 +75,15 @@ final class LocalPartition implements Replica {
     private volatile long sourceEnd = -1;
     /** Mirrored, but being stopped: the mirror appends nothing any more and clients nothing yet. */
     private boolean mirrorClosed;
+    /** A stop is recorded and has not made the partition writable yet. */
+    private boolean stopping;
 
-    /** @param log null when there is none: the partition is offline then */
+    private final PendingTruncation truncation;
+
+    /**
+     * @param log null when there is none: the partition is offline then
+     * @param onTruncated called when {@link #truncatedIndex} has changed
+     */
     LocalPartition(
             String topic,
             Uuid topicId,
@@ -82,8 +94,10 @@ final class LocalPartition implements Replica {
             String mirror,
             int leaderEpoch,
             TopicRules rules,
-            LocalNode node) {
+            LocalNode node,
+            Runnable onTruncated) {
         this.topic = topic;
+        this.truncation = new PendingTruncation(node.id(), onTruncated);
         this.topicId = topicId;
         this.number = number;
         this.loop = loop;
@@ -197,13 +211,34 @@ final class LocalPartition implements Replica {
     public CompletionStage<Void> replicate(LeaderResponse response) {
         return onLoop(() -> {
                     refuseIfOffline();
-                    if (response.leaderEpoch() == leaderEpoch
-                            && response.fetchOffset() == log.view().endOffset()) {
+                    long end = log.view().endOffset();
+                    if (response.leaderEpoch() == leaderEpoch && response.fetchOffset() == end && role.settled()) {
                         response.applyTo(log, role);
                     }
-                    return log.flushDue() ? flushed() : CompletableFuture.<Void>completedFuture(null);
+                    boolean grew = log.view().endOffset() > end;
+                    if (grew) {
+                        common = log.view().endOffset();
+                    }
+                    // What the leader forces before it relies on it, its followers force before they acknowledge it.
+                    boolean forced = grew && (stopping || OwnTopics.reserved(topic));
+                    return forced || log.flushDue() ? flushed() : CompletableFuture.<Void>completedFuture(null);
                 })
                 .thenCompose(flush -> flush);
+    }
+
+    @Override
+    public boolean settled() {
+        return role.settled();
+    }
+
+    @Override
+    public List<Integer> followersApart(boolean inSyncOnly) {
+        return role.apart(inSyncOnly);
+    }
+
+    @Override
+    public long truncatedIndex() {
+        return truncation.durableIndex();
     }
 
     /** On the loop, after an append of this broker's own. */
@@ -339,6 +374,13 @@ final class LocalPartition implements Replica {
             throw new InvalidRequestException("Topic " + topic + " is read-only: it is mirrored by the cluster mirror "
                     + mirror + ". Stop mirroring it to write to it.");
         }
+        refuseUnlessLeader();
+    }
+
+    private void refuseUnlessLeader() {
+        if (role.tenure() == NOT_LEADER || !role.settled()) {
+            throw role.notLeader();
+        }
     }
 
     @Override
@@ -352,11 +394,11 @@ final class LocalPartition implements Replica {
     @Override
     public CompletionStage<AppendOutcome> appendMirrored(long expectedEndOffset, ByteBuffer batches) {
         return onLoop(() -> {
-            if (deleted || mode == Mode.WRITABLE || mirrorClosed) {
+            if (deleted || mode == Mode.WRITABLE || mirrorClosed || role.tenure() == NOT_LEADER) {
                 return new AppendOutcome(Result.NOT_MIRRORED, position());
             }
             refuseIfOffline();
-            if (log.view().endOffset() != expectedEndOffset) {
+            if (log.view().endOffset() != expectedEndOffset || !role.settled()) {
                 return new AppendOutcome(Result.STALE, position());
             }
             Appended appended = log.appendMirroredUpTo(leaderEpoch, batches).orElse(null);
@@ -374,24 +416,43 @@ final class LocalPartition implements Replica {
     }
 
     @Override
-    public CompletionStage<Position> truncateTo(long endOffset) {
-        return change(() -> {
-            log.truncateTo(endOffset);
-            common = Math.min(common, endOffset);
+    public CompletionStage<Optional<Position>> truncateAlone(Truncation point) {
+        return onLoop(() -> {
+            refuseIfOffline();
+            refuseUnlessLeader();
+            if (role.image().replicas().size() > 1) {
+                return Optional.empty();
+            }
+            truncate(point);
+            wakeAll();
+            return Optional.of(position());
         });
     }
 
-    @Override
-    public CompletionStage<Position> restartAt(long offset) {
-        return change(() -> {
-            log.restartAt(offset);
-            common = offset;
-        });
+    /** Returns whether the log has changed. */
+    private boolean truncate(Truncation point) {
+        boolean changed = PendingTruncation.apply(point, log);
+        role.replaced(log.view());
+        common = point.restarts() ? point.offset() : Math.min(common, log.view().endOffset());
+        return changed;
+    }
+
+    /** Runs before the replica acts on the image. An offline log is truncated when it returns. */
+    private void applyPendingTruncation(Mirroring mirroring) {
+        truncation
+                .due(mirroring)
+                .ifPresent(pending -> upkeep(online -> {
+                    boolean changed = truncate(pending.truncation());
+                    truncation.applied(pending, changed ? flushed() : CompletableFuture.completedFuture(null));
+                }));
     }
 
     @Override
     public CompletionStage<Position> advanceStart(long startOffset) {
-        return change(() -> log.advanceStart(startOffset));
+        return change(() -> {
+            refuseUnlessLeader();
+            log.advanceStart(startOffset);
+        });
     }
 
     @Override
@@ -417,14 +478,9 @@ final class LocalPartition implements Replica {
         return change(() -> leaderEpoch = Math.max(leaderEpoch, epoch));
     }
 
-    @Override
-    public CompletionStage<Position> mode(Mode wanted) {
-        return change(() -> switchTo(wanted));
-    }
-
     private void switchTo(Mode wanted) {
-        mirrorClosed = false; // a new start can arrive before the stop has made the partition writable
         if (mode != wanted) {
+            mirrorClosed = false;
             LOG.info("{} is {} now, it was {}", this, wanted, mode);
             common = 0; // what was written here need not be at the source
             sourceEnd = -1;
@@ -480,6 +536,7 @@ final class LocalPartition implements Replica {
     }
 
     private void refuseUnlessClosed(int epoch) {
+        refuseUnlessLeader();
         if (!mirrorClosed) {
             throw new InvalidRequestException(this + " is not being stopped: it is " + mode());
         }
@@ -511,16 +568,19 @@ final class LocalPartition implements Replica {
         return cancel;
     }
 
-    /** The image says something new about this partition. Mode is null when it says nothing new about that. */
-    void follow(Mode wanted, String mirrorName, PartitionImage image, int minIsr, TopicRules newRules) {
+    /** The image says something new about this partition. */
+    void follow(TopicImage topicImage, int minIsr, TopicRules newRules) {
         assert loop.inLoop();
-        mirror = mirrorName;
+        PartitionImage image = topicImage.partition(number);
+        mirror = topicImage.mirror();
         rules = newRules;
+        stopping = image.mirroring().readOnly() && !topicImage.mirrored();
+        // A node that catches up from a snapshot can miss the release between a stop and a new start.
+        mirrorClosed &= stopping;
         leaderEpoch = Math.max(leaderEpoch, image.leaderEpoch());
+        switchTo(modeOf(image));
+        applyPendingTruncation(image.mirroring());
         role.follow(image, minIsr, offline ? null : log.view());
-        if (wanted != null) {
-            switchTo(wanted);
-        }
         wakeAll();
     }
 
@@ -531,7 +591,11 @@ final class LocalPartition implements Replica {
      * @param mirroring whether the partition follows its source right now, so that all it holds is common
      */
     long cleanBound(boolean mirroring) {
-        return mode == Mode.WRITABLE || mirroring ? highWatermark() : common;
+        return mode == Mode.WRITABLE || mirroring ? highWatermark() : Math.min(common, highWatermark());
+    }
+
+    static Mode modeOf(PartitionImage image) {
+        return image.mirroring().readOnly() ? Mode.MIRRORED : Mode.WRITABLE;
     }
 
     /** Null when there is none. */
@@ -591,7 +655,12 @@ final class LocalPartition implements Replica {
     private Position position() {
         LogView now = view();
         return new Position(
-                now.startOffset(), now.endOffset(), now.endOffset(), now.lastEpoch(), leaderEpoch, now.sizeInBytes());
+                now.startOffset(),
+                now.endOffset(),
+                watermarks(now).high(),
+                now.lastEpoch(),
+                leaderEpoch,
+                now.sizeInBytes());
     }
 
     private <T> CompletionStage<T> onLoop(Supplier<T> work) {
@@ -665,6 +734,8 @@ final class LocalPartition implements Replica {
             log = found;
             role.replaced(found.view());
             offline = false;
+            truncation.reopened();
+            applyPendingTruncation(role.image().mirroring());
             int renewed = renewals + 1; // one writer
             renewals = renewed;
             LOG.info(

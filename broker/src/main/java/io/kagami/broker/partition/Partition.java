@@ -1,5 +1,6 @@
 package io.kagami.broker.partition;
 
+import io.kagami.broker.core.cluster.Truncation;
 import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.log.Appended;
 import io.kagami.log.LogView;
@@ -10,6 +11,7 @@ import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPartitions.Reset;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -103,6 +105,16 @@ public interface Partition {
         return CompletableFuture.completedFuture(null);
     }
 
+    /** False while a truncation from the metadata is due or pending here. Nothing is appended then, and the log end may still change. */
+    default boolean settled() {
+        return true;
+    }
+
+    /** On the leader: the followers that have not fetched at its log end in this leader epoch. */
+    default List<Integer> followersApart(boolean inSyncOnly) {
+        return List.of();
+    }
+
     /** Of a mirrored partition: how far its source reaches, exclusive. Any thread. */
     default void sourceEnd(long end) {}
 
@@ -148,9 +160,8 @@ public interface Partition {
 
     CompletionStage<AppendOutcome> appendMirrored(long expectedEndOffset, ByteBuffer batches);
 
-    CompletionStage<Position> truncateTo(long endOffset);
-
-    CompletionStage<Position> restartAt(long offset);
+    /** Completes empty, with nothing changed, if there are other replicas: their truncation must go through the metadata. */
+    CompletionStage<Optional<Position>> truncateAlone(Truncation truncation);
 
     CompletionStage<Position> advanceStart(long startOffset);
 
@@ -163,8 +174,6 @@ public interface Partition {
     CompletionStage<Long> deleteRecords(long beforeOffset);
 
     CompletionStage<Position> leaderEpoch(int epoch);
-
-    CompletionStage<Position> mode(Mode mode);
 
     CompletionStage<Void> force();
 

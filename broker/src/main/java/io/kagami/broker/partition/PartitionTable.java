@@ -61,6 +61,7 @@ public final class PartitionTable implements Partitions {
     private volatile ClusterImage image = ClusterState.EMPTY;
     private volatile Phases phases = (topic, partition) -> null;
     private volatile Epochs epochs = raises -> CompletableFuture.failedFuture(new IllegalStateException("not started"));
+    private volatile Runnable onTruncated = () -> {};
     private boolean first = true;
     private boolean closed;
 
@@ -308,31 +309,27 @@ public final class PartitionTable implements Partitions {
                 continue;
             }
             int minIsr = policy.minIsr(assignment);
-            Mode mode = modeOf(topic, after);
+
             LocalPartition existing = tables.byName.get(new LogName(topic.name(), number));
             if (existing == null) {
                 PartitionQueue loop =
                         new PartitionQueue(loops.assign(directory.rootOf(new LogName(topic.name(), number))));
                 work.add(run(loop, () -> {
-                    LocalPartition created =
-                            open(topic, number, loop, mode == null ? stopping(topic, number) : mode, rules, starting);
-                    created.follow(null, topic.mirror(), assignment, minIsr, rules);
+                    LocalPartition created = open(topic, number, loop, rules, starting);
+                    created.follow(topic, minIsr, rules);
                     place(created);
                     made.put(new LogName(topic.name(), number), created);
                 }));
                 continue;
             }
-            Mode modeBefore = old == null || number >= old.partitions() ? null : modeOf(old, before);
-            Mode change = mode == modeBefore ? null : mode;
-
             // a change of many topics says nothing new to most partitions
-            if (change != null
-                    || !assignment.equals(existing.role().image())
+            if (!assignment.equals(existing.role().image())
                     || minIsr != existing.role().minIsr()
                     || reconfigured
+                    || topic.desired() != old.desired()
                     || !Objects.equals(topic.mirror(), old.mirror())) {
                 work.add(onLoop(existing, () -> {
-                    existing.follow(change, topic.mirror(), assignment, minIsr, rules);
+                    existing.follow(topic, minIsr, rules);
                     if (reconfigured) {
                         existing.upkeep(log -> log.reconfigure(logOptions.apply(topic.name(), topic.configs())));
                     }
@@ -346,8 +343,7 @@ public final class PartitionTable implements Partitions {
      *
      * @param starting whether the log may have been made by an earlier broker
      */
-    private LocalPartition open(
-            TopicImage topic, int number, PartitionQueue loop, Mode mode, TopicRules rules, boolean starting) {
+    private LocalPartition open(TopicImage topic, int number, PartitionQueue loop, TopicRules rules, boolean starting) {
         LogName name = new LogName(topic.name(), number);
         PartitionLog log = null;
         try {
@@ -356,12 +352,12 @@ public final class PartitionTable implements Partitions {
             Optional<PartitionLog> found = directory.get(name);
             if (found.isPresent() && found.get().offline()) {
                 // what it holds could not be read, not even whose it is: an operator's case, an earlier line says why
-                return partition(topic, number, loop, found.get(), mode, rules);
+                return partition(topic, number, loop, found.get(), rules);
             }
             Optional<String> incomplete = directory.incomplete();
             if (found.isEmpty() && starting && incomplete.isPresent()) {
                 LOG.error("{} is offline: its log may be in a directory that is: {}", name, incomplete.get());
-                return partition(topic, number, loop, null, mode, rules);
+                return partition(topic, number, loop, null, rules);
             }
             if (found.isPresent() && !found.get().topicId().equals(id)) {
                 setAside(
@@ -375,53 +371,33 @@ public final class PartitionTable implements Partitions {
             LOG.error("{} is offline: its log cannot be opened: {}", name, e.getMessage(), e);
             log = null;
         }
-        return partition(topic, number, loop, log, mode, rules);
+        return partition(topic, number, loop, log, rules);
     }
 
     private LocalPartition partition(
-            TopicImage topic, int number, PartitionQueue loop, PartitionLog log, Mode mode, TopicRules rules) {
+            TopicImage topic, int number, PartitionQueue loop, PartitionLog log, TopicRules rules) {
         return new LocalPartition(
                 topic.name(),
                 topic.id(),
                 number,
                 loop,
                 log,
-                mode,
+                LocalPartition.modeOf(topic.partition(number)),
                 topic.mirror(),
                 topic.partition(number).leaderEpoch(),
                 rules,
-                node);
+                node,
+                () -> onTruncated.run());
     }
 
-    /** Null of a topic that is to be stopped: the stop sequence opens each partition when it has ended there, and nobody else. */
-    static Mode modeOf(TopicImage topic, ClusterImage image) {
-        if (topic.mirror() == null || !image.mirrors().containsKey(topic.mirror())) {
-            return Mode.WRITABLE;
-        }
-        return topic.mirrored() ? Mode.MIRRORED : null;
-    }
-
-    private Mode stopping(TopicImage topic, int number) {
-        return phases.of(topic, number) == Phase.STOPPED ? Mode.WRITABLE : Mode.MIRRORED;
+    /** The listener is called, on any thread, when a replica's {@link Replica#truncatedIndex} has changed. */
+    public void onTruncated(Runnable listener) {
+        onTruncated = listener;
     }
 
     /** Where the durable states of mirror partitions are seen; before this is called none is known. */
     public void phases(Phases known) {
         phases = known;
-    }
-
-    /** Whether the topic is to leave its mirror and the stop has not ended yet in all its partitions. */
-    public boolean stopping(TopicImage topic) {
-        if (topic.mirror() == null || topic.mirrored()) {
-            return false;
-        }
-        for (int i = 0; i < topic.partitions(); i++) {
-            LocalPartition partition = tables.byId.get(new Key(topic.id(), i));
-            if (partition != null && partition.mode() == Mode.MIRRORED) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /** Durable states of mirror partitions. Any thread. */
@@ -455,8 +431,7 @@ public final class PartitionTable implements Partitions {
         return raises.isEmpty() ? CompletableFuture.completedFuture(null) : raising.raise(raises);
     }
 
-    @Override
-    public boolean isMirrored(Partition partition) {
+    private boolean isMirrored(Partition partition) {
         return mirroredTopic(partition).isPresent();
     }
 
@@ -625,7 +600,10 @@ public final class PartitionTable implements Partitions {
     public void retain(long nowMs) {
         cleaning.prune(image);
         for (LocalPartition each : tables.byName.values()) {
-            onOwner(each, log -> log.retain(nowMs, cleanBound(each, log)));
+            // A follower of a mirror partition only follows its leader's log start.
+            if (each.tenure() != Partition.NOT_LEADER || each.mode() != Mode.MIRRORED) {
+                onOwner(each, log -> log.retain(nowMs, cleanBound(each, log)));
+            }
         }
     }
 
@@ -666,7 +644,7 @@ public final class PartitionTable implements Partitions {
     }
 
     private long cleanBound(LocalPartition partition, PartitionLog log) {
-        long bound = partition.cleanBound(mirroring(partition));
+        long bound = partition.cleanBound(partition.tenure() != Partition.NOT_LEADER && mirroring(partition));
         boolean suspended =
                 mirroredTopic(partition).isPresent() && !cleaning.allows(partition.topicId(), log.options());
         return suspended ? Math.min(bound, log.view().startOffset()) : bound;

@@ -40,12 +40,6 @@ public interface Partitions {
                 .orElse(Errors.UNKNOWN_TOPIC_ID);
     }
 
-    /**
-     * Whether the partition's topic is mirrored according to the metadata that partitions follow, which can be ahead of the published image.
-     * If this returns false on the partition's loop, a concurrent start takes effect in a later task of that loop.
-     */
-    boolean isMirrored(Partition partition);
-
     /** As {@link io.kagami.log.LogDirectory#salvage}: waits for the disk. */
     Optional<SalvageFile> salvage(Partition partition, long from, long to);
 

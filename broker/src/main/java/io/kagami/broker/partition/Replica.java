@@ -11,6 +11,9 @@ public interface Replica extends Partition {
 
     ReplicaRole role();
 
+    /** The metadata index of the last pending truncation that is durable in this log, or -1. */
+    long truncatedIndex();
+
     /** Like {@link #onChange}, but for a follower's fetch, which waits for the log end. */
     Runnable onAppend(long offset, Runnable wake);
 

@@ -81,6 +81,16 @@ public final class ReplicaRole {
                 : known.within(view.startOffset(), view.endOffset(), view.lastStableOffset());
     }
 
+    /** Whether the log may grow; see {@link io.kagami.broker.core.cluster.Mirroring}. */
+    boolean settled() {
+        return image.mirroring().settled(node.id());
+    }
+
+    /** See {@link ReplicaState#apart}. */
+    synchronized List<Integer> apart(boolean inSyncOnly) {
+        return state == null ? List.of() : state.apart(inSyncOnly);
+    }
+
     synchronized boolean watermarksAreCurrent() {
         return state == null || state.watermarksAreCurrent();
     }

@@ -3,12 +3,14 @@ package io.kagami.broker.replication;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
 import io.kagami.broker.core.replication.Balancing;
 import io.kagami.broker.core.replication.BrokerSessions;
 import io.kagami.protocol.Causes;
 import io.kagami.raft.Quorum;
+import java.util.stream.Stream;
 import org.apache.kafka.common.internals.Topic;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,6 +70,11 @@ final class Controller {
                     .ifPresent(this::propose);
             Balancing.growReplicas(image, Topic.TRANSACTION_STATE_TOPIC_NAME, config.transactionsReplicationFactor())
                     .ifPresent(this::propose);
+            if (image.brokers().mirrorsReplicate()) {
+                Stream.of(OwnTopics.MIRROR_STATE, OwnTopics.MIRROR_LEDGER)
+                        .forEach(name -> Balancing.growReplicas(image, name, config.mirrorStateReplicationFactor())
+                                .ifPresent(this::propose));
+            }
         }
     }
 

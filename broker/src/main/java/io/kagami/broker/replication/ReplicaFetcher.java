@@ -178,6 +178,11 @@ final class ReplicaFetcher {
             return;
         }
         LogView view = replica.view();
+        // After a truncation, the log end is no acknowledgement in the earlier epoch.
+        if (replica.leaderEpoch() != assignment.leaderEpoch()) {
+            pause(id, BACKOFF_MIN_MS);
+            return;
+        }
         session.put(
                 id,
                 new Slot(

@@ -23,7 +23,9 @@ final class ReplicaFetchers {
         Map<Key, Map<PartitionId, Assignment>> wanted = new HashMap<>();
         for (Replica replica : replicas) {
             PartitionImage image = replica.role().image();
-            if (image.leader() != PartitionImage.NO_LEADER && image.leader() != context.self()) {
+            if (image.leader() != PartitionImage.NO_LEADER
+                    && image.leader() != context.self()
+                    && image.mirroring().settled(context.self())) {
                 int index = Math.floorMod(
                         31 * replica.topic().hashCode() + replica.partition(),
                         context.config().fetchers());

@@ -5,7 +5,7 @@ import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
+import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
@@ -18,7 +18,6 @@ import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.partition.Replica;
 import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.peer.ControllerChannel.Kind;
-import io.kagami.log.LogView;
 import io.kagami.protocol.Causes;
 import io.kagami.raft.Quorum;
 import java.nio.ByteBuffer;
@@ -32,6 +31,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -61,6 +61,8 @@ public final class ReplicationLoop implements AutoCloseable {
     private final Controller controller;
     private final ScheduledThreadPoolExecutor thread;
     private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
+    private final AtomicBoolean reportQueued = new AtomicBoolean();
+
     private PartitionTable partitions;
     private ReplicaFetchers fetchers;
     private List<Replica> replicated = List.of();
@@ -113,6 +115,7 @@ public final class ReplicationLoop implements AutoCloseable {
                             nowMs,
                             this::schedule));
                     serving = true;
+                    table.onTruncated(this::reportSoon);
                 },
                 0);
         cluster.listen((before, after) -> {
@@ -225,6 +228,18 @@ public final class ReplicationLoop implements AutoCloseable {
         schedule(() -> controller.onHeartbeat(fields.getInt(), fields.getLong(), nowMs.getAsLong()), 0);
     }
 
+    /** Any thread. Many calls share one report. */
+    private void reportSoon() {
+        if (reportQueued.compareAndSet(false, true)) {
+            schedule(
+                    () -> {
+                        reportQueued.set(false);
+                        report();
+                    },
+                    0);
+        }
+    }
+
     private void report() {
         ClusterImage image = cluster.image();
         BrokerImage self = image.brokers().node(cluster.nodeId()).orElse(null);
@@ -233,10 +248,7 @@ public final class ReplicationLoop implements AutoCloseable {
         }
         reportDueMs = nowMs.getAsLong() + REPORT_EVERY_MS;
         List<Replica> replicas = image.brokers().singleNode() ? List.of() : partitions.replicas();
-        BrokerReports.next(
-                        image,
-                        self,
-                        replicas.stream().map(ReplicationLoop::describe).toList())
+        BrokerReports.next(image, self, replicas.stream().map(this::describe).toList())
                 .ifPresent(change -> {
                     reporting = true;
                     propose(change, (applied, failure) -> {
@@ -254,15 +266,18 @@ public final class ReplicationLoop implements AutoCloseable {
                 });
     }
 
-    private static LocalReplica describe(Replica replica) {
+    private LocalReplica describe(Replica replica) {
         if (replica.mode() == Partition.Mode.OFFLINE) {
-            return new LocalReplica(replica.id(), null, null);
+            return LocalReplica.offline(replica.id());
         }
-        LogView view = replica.view();
-        return new LocalReplica(
+        PartitionImage followed = replica.role().image();
+        return LocalReplica.of(
                 replica.id(),
-                new LogEnd(view.lastEpoch(), view.endOffset()),
-                replica.role().unreported());
+                cluster.nodeId(),
+                followed,
+                replica.view(),
+                replica.role().unreported(),
+                replica.truncatedIndex());
     }
 
     /** After an unknown outcome the replicas return the same changes, which are compare-and-set. */

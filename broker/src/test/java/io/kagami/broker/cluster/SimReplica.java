@@ -4,7 +4,6 @@ import io.kagami.broker.cluster.SimCluster.Fault;
 import io.kagami.broker.cluster.SimLog.Batch;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
 import io.kagami.broker.core.cluster.ReplicationChange.Failure;
 import io.kagami.broker.core.replication.BrokerReports.LocalReplica;
 import io.kagami.broker.core.replication.Divergence;
@@ -47,9 +46,7 @@ final class SimReplica {
     }
 
     LocalReplica describe() {
-        return offline
-                ? new LocalReplica(id, null, null)
-                : new LocalReplica(id, new LogEnd(log.lastEpoch(), log.endOffset()), unreported);
+        return offline ? LocalReplica.offline(id) : LocalReplica.of(id, broker.id, image, log, unreported, -1);
     }
 
     /** A leader takes a write, as with acks=1, and a follower fetches. */

@@ -47,6 +47,7 @@ class ClusterConfigTest {
                         300_000,
                         3,
                         3,
+                        3,
                         1,
                         false));
         assertThat(config.warnings()).isEmpty();

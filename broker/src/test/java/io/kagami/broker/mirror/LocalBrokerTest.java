@@ -19,6 +19,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.Uuid;
@@ -80,8 +81,10 @@ class LocalBrokerTest {
         return partitions.get(ID, 0).orElseThrow();
     }
 
-    private void release() {
-        get(new LocalBroker(cluster, partitions, salvage).closeMirror(new MirrorPartition("m", "t", ID, 0), true));
+    private CompletionStage<?> release() {
+        return new LocalBroker(
+                        cluster, partitions, salvage, new MirrorChanges(cluster, InstantSource.system(), Runnable::run))
+                .closeMirror(new MirrorPartition("m", "t", ID, 0), true);
     }
 
     private void start() {
@@ -97,7 +100,8 @@ class LocalBrokerTest {
 
     @Test
     void releaseBeforeAStart() {
-        release();
+        assertThat(partition().mode()).isEqualTo(Partition.Mode.MIRRORED);
+        get(release());
         assertThat(partition().mode()).isEqualTo(Partition.Mode.WRITABLE);
         start();
         assertOnlyTheMirrorAppends();
@@ -105,15 +109,20 @@ class LocalBrokerTest {
 
     @Test
     void releaseDuringAStart() {
-        beforePublishing = this::release;
+        CompletableFuture<Object> released = new CompletableFuture<>();
+        beforePublishing = () -> {
+            beforePublishing = () -> {};
+            release().thenAccept(released::complete);
+        };
         start();
+        get(released);
         assertOnlyTheMirrorAppends();
     }
 
     @Test
     void releaseAfterAStart() {
         start();
-        release();
+        get(release());
         assertOnlyTheMirrorAppends();
     }
 }

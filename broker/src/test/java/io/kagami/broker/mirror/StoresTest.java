@@ -4,10 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.cluster.Releases;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.core.mirror.LedgerJson;
+import io.kagami.broker.mirror.LedgerCalls.Line;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.peer.NoPeers;
+import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
@@ -36,6 +40,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -70,13 +75,37 @@ class StoresTest {
         partitions = new PartitionTable(logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of);
         cluster.listen(partitions::follow);
         registry = new SimpleMeterRegistry();
-        states =
-                new StateStore(cluster, partitions, InternalTopic.states(cluster, 4, 3), InstantSource.system(), later);
+        NodeCalls calls = new NodeCalls(cluster, new NoPeers());
+        states = new StateStore(
+                cluster, partitions, calls, InternalTopic.states(cluster, 4, 3), InstantSource.system(), later);
         states.start();
         ledger = new LedgerStore(
-                cluster, partitions, InternalTopic.ledger(cluster, 3), InstantSource.system(), registry, later);
+                cluster, partitions, calls, InternalTopic.ledger(cluster, 3), InstantSource.system(), registry, later);
         ledger.start();
         get(states.loaded());
+        load();
+    }
+
+    /** As a mirror does when it begins. */
+    private void load() {
+        get(states.load("m"));
+        cluster.image().topic(ID).ifPresent(topic -> IntStream.range(0, topic.partitions())
+                .forEach(p -> get(states.load(at(p)))));
+    }
+
+    private List<PartitionState> statesOf(int partitions) {
+        return IntStream.range(0, partitions)
+                .mapToObj(p -> states.state(at(p)).orElseThrow())
+                .toList();
+    }
+
+    private List<Line> lines(boolean receipts) {
+        return get(ledger.read(0, receipts)).lines();
+    }
+
+    private Map<LedgerEntry.Kind, Long> count() {
+        get(ledger.refreshCount("m"));
+        return ledger.count("m");
     }
 
     @AfterEach
@@ -100,6 +129,7 @@ class StoresTest {
 
     private void create(String topic, Uuid id, int count) {
         get(cluster.createTopic(topic, id, Collections.nCopies(count, 10), Map.of(), "m", id));
+        load();
     }
 
     private static MirrorPartition at(int partition) {
@@ -125,12 +155,11 @@ class StoresTest {
         get(states.putLastPosition("source", ID, 3, position));
         assertThat(get(states.putLastPosition("source", ID, 3, new LastPosition(stopId, "m", 4, 7, 7))))
                 .isEqualTo(position);
-        Map<MirrorPartition, PartitionState> before = states.states("m");
-        assertThat(before).hasSize(9);
+        List<PartitionState> before = statesOf(9);
         assertThat(cluster.image().topics().get(InternalTopic.STATE).partitions())
                 .isEqualTo(4);
         restart();
-        assertThat(states.states("m")).isEqualTo(before);
+        assertThat(statesOf(9)).isEqualTo(before);
         assertThat(states.state(at(2)).orElseThrow().errorMessage()).isEqualTo("why \u00fc 2");
         assertThat(states.lastPosition("source", ID, 3)).contains(position);
         assertThat(states.propose(at(2), in(Phase.MIRRORING), 1).toCompletableFuture())
@@ -153,7 +182,7 @@ class StoresTest {
         assertThat(states.retentionStartMs("g", "t", 0)).isEqualTo(OffsetRetention.NOT_STARTED);
         get(states.putLastPosition(
                 "source", ID, 0, new LastPosition(cluster.image().index(), "m", 4, 100, 777)));
-        get(states.propose(at(0), in(Phase.STOPPED), 0));
+        Releases.of(cluster, "t");
         assertThat(states.retentionStartMs("g", "t", 0)).isEqualTo(777);
         get(cluster.deleteMirror("m"));
         restart();
@@ -180,18 +209,6 @@ class StoresTest {
     }
 
     @Test
-    void aTopicIsNotStoppedBeforeTheStopHasComeToEachPartition() {
-        get(cluster.createMirror("m", Map.of()));
-        create("t", ID, 2);
-        get(cluster.setDesired("m", List.of("t"), Desired.STOPPED, Set.of()));
-        for (int partition = 0; partition < 2; partition++) {
-            assertThat(states.stopped(cluster.image().topics().get("t"))).isFalse();
-            get(states.propose(at(partition), in(Phase.STOPPED), 0));
-        }
-        assertThat(states.stopped(cluster.image().topics().get("t"))).isTrue();
-    }
-
-    @Test
     void aDeletedMirrorForgetsStatesAndKeepsPositions() {
         get(cluster.createMirror("m", Map.of()));
         create("t", ID, 1);
@@ -199,7 +216,6 @@ class StoresTest {
         LastPosition position = new LastPosition(cluster.image().index(), "m", 4, 100, 5);
         get(states.putLastPosition("source", ID, 0, position));
         get(cluster.setDesired("m", List.of("t"), Desired.STOPPED, Set.of()));
-        assertThat(states.stopped(cluster.image().topics().get("t"))).isTrue();
         get(cluster.deleteMirror("m"));
         get(cluster.createMirror("m", Map.of()));
         // what is forgotten is written behind the change of the metadata
@@ -213,7 +229,7 @@ class StoresTest {
 
     @Test
     void positionsOfEverySourceAreLoweredToWhereTheLogIsCut() {
-        get(states.lowerPositions(ID, 0, 0)); // there is nothing yet
+
         get(cluster.createMirror("m", Map.of()));
         create("t", ID, 2);
         long stopId = cluster.image().index();
@@ -298,10 +314,9 @@ class StoresTest {
         assertThat(get(ledger.add(entry("m", "t", 5, "after a restart")))).isEqualTo(first);
         assertThat(get(ledger.add(receipt(3, "another")))).isEqualTo(receipt(3, null));
         assertThat(get(ledger.add(receipt(4, "later")))).isEqualTo(receipt(4, "later"));
-        assertThat(ledger.read(0, false, named -> true).texts()).hasSize(2);
-        assertThat(ledger.read(0, false, named -> named.mirror().equals("m")).texts())
-                .hasSize(1);
-        assertThat(ledger.read(0, true, named -> true).texts()).hasSize(2);
+        assertThat(lines(false)).hasSize(2);
+        assertThat(lines(false)).extracting(Line::mirror).containsExactly("m", "n");
+        assertThat(lines(true)).hasSize(2);
         assertThat(registry.get("kagami.mirror.ledger.entries")
                         .tag("mirror", "m")
                         .counter()
@@ -319,9 +334,9 @@ class StoresTest {
         all.add(ledger.takeBack(first, 2).toCompletableFuture());
         all.add(ledger.takeBack(first, 3).toCompletableFuture());
         all.forEach(CompletableFuture::join);
-        assertThat(ledger.count("m")).isEmpty();
+        assertThat(count()).isEmpty();
         restart();
-        assertThat(ledger.count("m")).isEmpty();
+        assertThat(count()).isEmpty();
 
         LedgerEntry second = entry("m", "t", 5, "second");
         CompletableFuture<LedgerEntry> told = ledger.add(second).toCompletableFuture();
@@ -332,9 +347,9 @@ class StoresTest {
         assertThat(back).isCompleted();
         restart();
         assertThat(get(ledger.add(entry("m", "t", 5, "a repeat")))).isEqualTo(third);
-        assertThat(ledger.count("m")).containsExactly(Map.entry(LedgerEntry.Kind.RETENTION_GAP, 1L));
-        assertThat(ledger.read(0, false, named -> true).texts())
-                .extracting(text -> LedgerJson.readEntry(text).kind())
+        assertThat(count()).containsExactly(Map.entry(LedgerEntry.Kind.RETENTION_GAP, 1L));
+        assertThat(lines(false))
+                .extracting(line -> LedgerJson.readEntry(line.text()).kind())
                 .containsExactly(
                         LedgerEntry.Kind.RETENTION_GAP,
                         LedgerEntry.Kind.CUT_CALLED_OFF,
@@ -356,8 +371,8 @@ class StoresTest {
         List<String> texts = new ArrayList<>();
         long from = 0;
         while (from >= 0) {
-            LedgerStore.Page page = ledger.read(from, false, named -> true);
-            texts.addAll(page.texts());
+            LedgerCalls.Page page = get(ledger.read(from, false));
+            page.lines().forEach(line -> texts.add(line.text()));
             from = page.nextOffset();
         }
         assertThat(texts).hasSize(10);

@@ -7,6 +7,7 @@ import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.cluster.Truncation;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.log.Appended;
 import io.kagami.log.FileLogDirectory;
@@ -16,7 +17,6 @@ import io.kagami.log.LogOptions;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
 import io.kagami.mirror.ports.LocalPartitions.Result;
 import io.kagami.protocol.records.BatchBuilder;
@@ -229,7 +229,7 @@ class PartitionTableTest {
         assertThat(get(partition(0).leaderEpoch(20)).leaderEpoch()).isEqualTo(20);
         assertThat(get(partition(0).appendMirrored(101, batch(101, 11))).result())
                 .isEqualTo(Result.APPENDED);
-        get(partition(0).mode(Mode.WRITABLE));
+        apply(image.with(topic(ID, null, null, 10)));
         assertThat(get(partition(0).appendMirrored(102, batch(102, 11))).result())
                 .isEqualTo(Result.NOT_MIRRORED);
     }
@@ -267,7 +267,7 @@ class PartitionTableTest {
             get(partition(0).appendMirrored(i, batch(i, 1)));
         }
         // queued before the truncation has run: the order of the loop decides, not that of the answers
-        CompletionStage<?> truncation = partition(0).truncateTo(2);
+        CompletionStage<?> truncation = partition(0).truncateAlone(new Truncation(2, Integer.MAX_VALUE));
         AppendOutcome late = get(partition(0).appendMirrored(4, batch(4, 1)));
         get(truncation);
         assertThat(late.result()).isEqualTo(Result.STALE);
@@ -283,29 +283,6 @@ class PartitionTableTest {
                 .hasCauseInstanceOf(IllegalArgumentException.class);
         assertThat(get(partition(0).appendMirrored(101, batch(101, 7))).result())
                 .isEqualTo(Result.APPENDED);
-    }
-
-    @Test
-    void aStoppedTopicIsWritableWhenTheStopHasEndedAndNotBefore() throws Exception {
-        TopicImage stopped = topic(ID, "m", Desired.STOPPED, 10);
-        apply(image.with(topic(ID, "m", Desired.MIRRORING, 10)));
-        apply(image.with(stopped));
-        assertThat(partition(0).mode()).isEqualTo(Mode.MIRRORED);
-        assertThat(table.stopping(stopped)).isTrue();
-        get(partition(0).mode(Mode.WRITABLE));
-        apply(image.with(topic(ID, "m", Desired.STOPPED, 11)));
-        assertThat(partition(0).mode()).as("after a change of something else").isEqualTo(Mode.WRITABLE);
-        assertThat(table.stopping(stopped)).isFalse();
-        apply(image.with(topic(ID, "m", Desired.MIRRORING, 11)));
-        assertThat(partition(0).mode()).isEqualTo(Mode.MIRRORED);
-    }
-
-    @Test
-    void aNewPartitionOfAStoppedTopicIsAsItsDurableStateSays() {
-        table.phases((topic, number) -> number == 0 ? Phase.STOPPED : Phase.STOPPING);
-        apply(image.with(topic(ID, "m", Desired.STOPPED, 10, 10)));
-        assertThat(partition(0).mode()).isEqualTo(Mode.WRITABLE);
-        assertThat(partition(1).mode()).isEqualTo(Mode.MIRRORED);
     }
 
     @Test
@@ -364,9 +341,15 @@ class PartitionTableTest {
         for (int i = 0; i < 4; i++) {
             get(partition(0).appendMirrored(i, batch(i, 1)));
         }
-        assertThat(get(partition(0).truncateTo(3)).endOffset()).isEqualTo(3);
+        assertThat(get(partition(0).truncateAlone(new Truncation(3, Integer.MAX_VALUE)))
+                        .orElseThrow()
+                        .endOffset())
+                .isEqualTo(3);
         assertThat(get(partition(0).advanceStart(2)).startOffset()).isEqualTo(2);
-        assertThat(get(partition(0).restartAt(70)).endOffset()).isEqualTo(70);
+        assertThat(get(partition(0).truncateAlone(Truncation.restartAt(70)))
+                        .orElseThrow()
+                        .endOffset())
+                .isEqualTo(70);
         assertThat(partition(0).view().startOffset()).isEqualTo(70);
     }
 

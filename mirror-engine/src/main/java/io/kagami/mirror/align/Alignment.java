@@ -94,10 +94,11 @@ public final class Alignment {
     /** Finds what the first alignment of an existing topic would truncate, and changes nothing. */
     public void preview(
             LocalTopic topic,
+            List<Integer> partitions,
             Set<Permit> permits,
             List<KnownCommon.Memory> sourceMemory,
             Consumer<TruncationPreview> then) {
-        new ExistingLogCheck(mirror, source, divergence, topic, permits, then).check(sourceMemory);
+        new ExistingLogCheck(mirror, source, divergence, topic, permits, then).check(partitions, sourceMemory);
     }
 
     /** The action of ULE_RECOVERY. */

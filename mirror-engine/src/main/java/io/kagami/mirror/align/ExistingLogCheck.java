@@ -48,9 +48,9 @@ final class ExistingLogCheck {
         this.done = done;
     }
 
-    void check(List<KnownCommon.Memory> sourceMemory) {
-        open = topic.partitions();
-        for (int p = 0; p < topic.partitions(); p++) {
+    void check(List<Integer> partitions, List<KnownCommon.Memory> sourceMemory) {
+        open = partitions.size();
+        for (int p : partitions) {
             MirrorPartition id = new MirrorPartition(mirror.name(), topic.name(), topic.topicId(), p);
             Optional<Position> at = mirror.local().position(id);
             if (at.isEmpty()) {

@@ -253,7 +253,8 @@ final class LogTruncator {
         int partition = part.id().partition();
         long to = plan.rewindTo();
         return mirror.groups()
-                .committed(topic, partition)
+                .fenceCommits(part.id())
+                .thenCompose(fenced -> mirror.groups().committed(topic, partition))
                 .thenCompose(all -> {
                     List<CompletableFuture<LedgerEntry>> entries = new ArrayList<>();
                     all.forEach((group, committed) -> {

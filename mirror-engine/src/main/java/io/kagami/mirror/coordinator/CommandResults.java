@@ -124,7 +124,7 @@ final class CommandResults {
         }
         Set<String> unfinished = parts.stream()
                 .filter(part -> !command.isSettled(part))
-                .map(part -> String.valueOf(part.phase()))
+                .map(PartitionStatus::stateName)
                 .collect(Collectors.toCollection(TreeSet::new));
         if (unfinished.isEmpty()) {
             return result;

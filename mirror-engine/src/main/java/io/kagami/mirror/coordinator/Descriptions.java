@@ -23,6 +23,8 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** Builds the response to describe. A number that is not known is -1, never 0. Used on the mirror's loop only. */
 final class Descriptions {
@@ -62,6 +64,11 @@ final class Descriptions {
                 .filter(Objects::nonNull)
                 .distinct()
                 .forEach(sentences::add);
+        sentences.addAll(statuses.notes());
+        statuses.all()
+                .filter(PartitionStatus::isUnknown)
+                .collect(Collectors.groupingBy(PartitionStatus::note, TreeMap::new, Collectors.toList()))
+                .forEach((reason, parts) -> sentences.add("the state of " + names(parts) + " is unknown: " + reason));
         sentences.addAll(notes);
         List<PartitionStatus> offline = statuses.all()
                 .filter(part -> part.phase() == Phase.MIRRORING && part.log().isEmpty())
@@ -103,11 +110,11 @@ final class Descriptions {
         long lag = fetch.lag();
         return new MirrorPartitionDescription(
                 part.id().partition(),
-                state == null ? "NONE" : state.phase().name(),
+                part.stateName(),
                 fetch.sourceStart(),
                 fetch.sourceEnd().offset(),
                 part.log().map(Position::startOffset).orElse(-1L),
-                part.log().map(Position::endOffset).orElse(-1L),
+                part.log().map(Position::highWatermark).orElse(-1L),
                 lag,
                 lag <= 0 ? lag : part.log().map(log -> bytes(lag, log)).orElse(-1L),
                 lag <= 0 ? lag : ageMs(fetch.caughtUpAtMs()),

@@ -321,8 +321,8 @@ final class Discovery {
         // A broker with stale metadata may omit partitions that their leaders still serve.
         leaders.statuses(List.of(topic), statuses -> {
             if (statuses.all()
-                    .noneMatch(part ->
-                            part.id().partition() >= first && part.fetch().servedAtMs() > since)) {
+                    .noneMatch(part -> part.id().partition() >= first
+                            && (part.isUnknown() || part.fetch().servedAtMs() > since))) {
                 leaders.fail(topic, first, text);
             }
         });

@@ -204,7 +204,7 @@ final class DrainRun {
             return "the source end offset is unknown: " + end.error();
         }
         if (local.isEmpty()) {
-            return Stall.LOG_OFFLINE.text();
+            return part.isUnknown() ? part.note() : Stall.LOG_OFFLINE.text();
         }
         long lag = end.offset() - part.fetch().mirroredEnd();
         if (lag < 0) {

@@ -26,6 +26,7 @@ import org.apache.kafka.common.protocol.Errors;
 public final class MirrorCommands {
     private final MirrorContext mirror;
     private final SourceCluster source;
+    private final PartitionLeaders leaders;
     private final TopicStarter starter;
     private final Discovery discovery;
     private final Syncs syncs;
@@ -42,6 +43,7 @@ public final class MirrorCommands {
             StopCommands stops) {
         this.mirror = mirror;
         this.source = source;
+        this.leaders = leaders;
         this.starter = starter;
         this.discovery = discovery;
         this.syncs = syncs;
@@ -77,13 +79,16 @@ public final class MirrorCommands {
             Set<Permit> permits,
             CompletableFuture<List<TopicResult>> response) {
 
+        TopicSelection.of(mirror, words, exclude); // rejects an invalid pattern within this call
+        Runnable recover = mirror.leadership().singleNode()
+                ? () -> recoverNow(words, exclude, permits, response)
+                : () -> leaders.recheckSource(() -> recoverNow(words, exclude, permits, response));
         if (source.isWrongCluster()) {
             // The cluster id check failed, so it is repeated first.
-            source.recheckClusterId(
-                    () -> recoverNow(words, exclude, permits, response), response::completeExceptionally);
+            source.recheckClusterId(recover, response::completeExceptionally);
             discovery.run();
         } else {
-            recoverNow(words, exclude, permits, response);
+            recover.run();
         }
     }
 

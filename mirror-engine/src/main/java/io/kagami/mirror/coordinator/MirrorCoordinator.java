@@ -1,13 +1,16 @@
 package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -40,6 +43,7 @@ public final class MirrorCoordinator {
 
     public void begin() {
         discovery.run();
+        receipts.poll();
     }
 
     public void configured() {
@@ -51,8 +55,16 @@ public final class MirrorCoordinator {
     }
 
     public void describe(boolean withPartitions, Consumer<MirrorDescription> then) {
-        Runnable describe = () ->
-                leaders.statuses(mirror.topicNames(), statuses -> then.accept(description(statuses, withPartitions)));
+        CompletionStage<Void> counted = mirror.ledger().refreshCount(mirror.name());
+        Runnable describe = () -> leaders.statuses(
+                mirror.topicNames(),
+                statuses -> mirror.whenDone(
+                        counted, done -> then.accept(description(statuses, withPartitions)), failure -> {
+                            List<String> notes = new ArrayList<>(statuses.notes());
+                            notes.add("the loss ledger cannot be read, so its entries may be missing here: "
+                                    + Texts.reason(failure));
+                            then.accept(description(new StatusSnapshot(statuses.byTopic(), notes), withPartitions));
+                        }));
         if (withPartitions) {
             syncs.compareGroups(describe);
         } else {

@@ -8,6 +8,7 @@ import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import java.util.ArrayList;
@@ -114,6 +115,13 @@ final class PendingStop {
 
     /** Why the stop needs {@code --force}, or null. */
     private String forceReason(LocalTopic topic, StatusSnapshot statuses) {
+        List<String> unknown = statuses.of(topic.name()).stream()
+                .filter(PartitionStatus::isUnknown)
+                .map(part -> part.id().partition() + " (" + part.note() + ")")
+                .toList();
+        if (!unknown.isEmpty()) {
+            return "the state of partition " + Texts.some(unknown) + " is unknown; use --force to fail over anyway";
+        }
         boolean recopying =
                 topic.permits().contains(Permit.RECOPY) || topic.permits().contains(Permit.FROM_SCRATCH);
         if (recopying

@@ -38,6 +38,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Receipts {
     private static final Logger LOG = LoggerFactory.getLogger(Receipts.class);
+    private static final long POLL_MS = 1_000;
     private static final long PAUSE_FIRST_MS = 100;
     private static final long PAUSE_MAX_MS = 5_000;
 
@@ -82,6 +83,22 @@ final class Receipts {
         return same ? receipt : null;
     }
 
+    /** In a cluster, the last partition can become writable while there is no coordinator, and a leader can fail before it has reported. */
+    void poll() {
+        if (closed || mirror.leadership().singleNode()) {
+            return;
+        }
+        for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
+            if (topic.desired() == Desired.STOPPED
+                    && of(topic) == null
+                    && !inWork.contains(new Key(topic.topicId(), topic.desiredIndex()))
+                    && mirror.partitionsOf(topic).stream().allMatch(mirror.leadership()::released)) {
+                onWritable(topic.name());
+            }
+        }
+        mirror.executor().after(POLL_MS, this::poll);
+    }
+
     void onDrained(Map<MirrorPartition, StopFigures> confirmed) {
         drained.putAll(confirmed);
     }
@@ -100,7 +117,13 @@ final class Receipts {
             if (statuses.all().filter(PartitionStatus::writable).count() == topic.partitions()
                     && of(topic) == null
                     && inWork.add(key)) {
-                leaders.stopReports(topic, reports -> collect(topic, reports, key));
+                leaders.stopReports(topic, reports -> {
+                    if (reports.size() == topic.partitions()) {
+                        collect(topic, reports, key);
+                    } else {
+                        inWork.remove(key);
+                    }
+                });
             }
         });
     }

@@ -8,6 +8,7 @@ import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.core.ReceiptText;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.PartitionStatus;
@@ -34,6 +35,10 @@ import org.apache.kafka.common.protocol.Errors;
 final class StopCommands {
     /** After this time the command reports what is unfinished; the stop continues. */
     private static final long TIMEOUT_MS = 30_000;
+    /** How long a stop waits for the successors of failed leaders before it needs {@code --force}. */
+    private static final long ELECTION_MS = 12_000;
+
+    private static final long POLL_MS = 100;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -68,12 +73,43 @@ final class StopCommands {
             syncs.compareGroups(new StopDryRun(mirror, source, leaders, receipts, stop)::start);
             return;
         }
+        admit(stop, mirror.executor().elapsedMs() + ELECTION_MS);
+    }
+
+    private void admit(PendingStop stop, long deadlineMs) {
+        StopRequest request = stop.request();
         leaders.statuses(stop.selection().names(), statuses -> {
+            boolean waits = !stop.drains()
+                    && !request.permits().contains(Permit.FORCE)
+                    && statuses.all().anyMatch(PartitionStatus::isUnknown);
+            if (waits && mirror.executor().elapsedMs() < deadlineMs) {
+                mirror.executor().after(POLL_MS, () -> admit(stop, deadlineMs));
+                return;
+            }
+            if (waits && !mirror.leadership().quorumProblem().isEmpty()) {
+                stop.fail(new Refused(
+                        Errors.NOT_CONTROLLER.code(),
+                        "Nothing was stopped. " + mirror.leadership().quorumProblem()));
+                return;
+            }
             List<String> topics =
                     stop.admit(statuses).stream().map(LocalTopic::name).toList();
             if (stop.drains() && (!topics.isEmpty() || request.hasPatterns())) {
                 DrainRun drain = new DrainRun(
-                        mirror, source, leaders, discovery, syncs, stop, statuses, result -> onDrained(stop, result));
+                        mirror,
+                        source,
+                        leaders,
+                        discovery,
+                        syncs,
+                        stop,
+                        statuses,
+                        result -> mirror.whenDone(
+                                mirror.ledger().refreshCount(mirror.name()),
+                                counted -> onDrained(stop, result),
+                                failure -> {
+                                    stop.warn("the loss ledger cannot be read: " + Texts.reason(failure));
+                                    onDrained(stop, result);
+                                }));
                 drains.put(stop, drain);
                 drain.start();
             } else {
@@ -212,7 +248,9 @@ final class StopCommands {
                 ? "all partitions are writable, but the receipt is not written yet"
                 : "the stop is recorded and still in progress; not all partitions are writable yet"
                         + (notes.isEmpty() ? "" : " (" + notes + ")");
-        return new TopicResult(name, Errors.REQUEST_TIMED_OUT.code(), missing);
+        String quorum = mirror.leadership().quorumProblem();
+        return new TopicResult(
+                name, Errors.REQUEST_TIMED_OUT.code(), quorum.isEmpty() ? missing : missing + ". " + quorum);
     }
 
     void close() {

@@ -122,6 +122,6 @@ final class StopDryRun {
     private static long lag(PartitionStatus part, EndOffsets.End end) {
         return end == null
                 ? -1
-                : part.log().map(log -> end.offset() - log.endOffset()).orElse(-1L);
+                : part.log().map(log -> end.offset() - log.highWatermark()).orElse(-1L);
     }
 }

@@ -13,6 +13,7 @@ public enum Stall {
     NOT_FETCHING("no source leader accepts fetch requests for the partition"),
     THROTTLED("a source quota or a mirror throttle delays fetch requests"),
     LINK_BUSY("the backlogs of other partitions fill the link to the source"),
+    REPLICATION("the followers have not replicated the fetched records; check the ISR and min.insync.replicas"),
     NO_DATA("the source returns no usable records for the partition");
 
     private final String text;

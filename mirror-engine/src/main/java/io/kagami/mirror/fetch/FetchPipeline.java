@@ -180,6 +180,13 @@ public final class FetchPipeline {
                 }));
     }
 
+    /** @param fraction of the mirror's active partitions that this node leads */
+    public void throttleShare(double fraction) {
+        if (throttle.share(fraction)) {
+            configured();
+        }
+    }
+
     /** Applies changed throttles, connection counts and priority topics. */
     public void configured() {
         throttle.configured();

@@ -15,6 +15,7 @@ final class FetchThrottle {
     private final MirrorContext mirror;
     private final FlightBudget budget;
     private final ByteRate rate;
+    private double share = 1;
 
     FetchThrottle(MirrorContext mirror, FlightBudget budget) {
         this.mirror = mirror;
@@ -23,7 +24,15 @@ final class FetchThrottle {
     }
 
     void configured() {
-        rate.change(mirror.config().bytesPerSecond());
+        long whole = mirror.config().bytesPerSecond();
+        rate.change(whole == ByteRate.UNLIMITED || share == 1 ? whole : Math.max(1, (long) (whole * share)));
+    }
+
+    /** Sets this node's part of {@code throttle.rate}, and returns whether that has changed. */
+    boolean share(double fraction) {
+        boolean changed = fraction != share;
+        share = fraction;
+        return changed;
     }
 
     long bytesPerSecond() {

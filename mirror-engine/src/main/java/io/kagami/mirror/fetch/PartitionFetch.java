@@ -175,6 +175,22 @@ public final class PartitionFetch {
         return mirror.local().position(id).map(log -> reached(log.endOffset())).orElse(-1L);
     }
 
+    /** Records that only the leader has are not safe, so they count as lag. */
+    private long committedEnd() {
+        return mirror.local()
+                .position(id)
+                .map(log -> log.highWatermark() < log.endOffset() ? log.highWatermark() : reached(log.endOffset()))
+                .orElse(-1L);
+    }
+
+    /** Whether the log has records that its followers have not acknowledged. */
+    public boolean awaitsFollowers() {
+        return mirror.local()
+                .position(id)
+                .filter(log -> log.highWatermark() < log.endOffset())
+                .isPresent();
+    }
+
     void onHighWatermark(SourceFetcher from, long highWatermark) {
         long end = mirroredEnd();
         if (assignment.isTracked()) {
@@ -305,7 +321,7 @@ public final class PartitionFetch {
 
     /** @param polled a newer end offset from ListOffsets, which is reported while the lag is unknown */
     public FetchStatus status(Optional<SourceEnd> polled) {
-        long end = mirroredEnd();
+        long end = committedEnd();
         long lag = lag(end);
         return new FetchStatus(
                 sourceStart,

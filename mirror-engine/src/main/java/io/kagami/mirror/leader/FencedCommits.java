@@ -50,7 +50,8 @@ final class FencedCommits {
         return new Change(
                 offset.expected(),
                 new Committed(offset.offset(), epoch, offset.original().metadata()),
-                offset.evenIfSubscribed());
+                offset.evenIfSubscribed(),
+                log.leaderEpoch());
     }
 
     /** Searches the epoch history backwards, because committed offsets are usually near the end. */

@@ -163,6 +163,9 @@ final class LagMonitor {
                 || (part.state() != null && part.state().retryAttempt() != 0 && !fetch.responded())) {
             return Stall.FAILED;
         }
+        if (part.fetch().awaitsFollowers()) {
+            return Stall.REPLICATION;
+        }
         if (!source.isReachable()
                 || source.silentMs() > SILENT_MS_MAX
                 || (part.fetch().isAssigned() && !part.fetch().isConnected())) {

@@ -1,16 +1,18 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.Windows;
 import io.kagami.mirror.align.Alignment;
+import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.KnownCommon;
-import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.fetch.FetchPipeline;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.fetch.PartitionFetch;
+import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -31,12 +33,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 
 /** The entry point of this package: runs the partitions that this broker leads for one mirror, and serves requests about them. Used on the mirror's loop only. */
 public final class MirrorLeader implements PartitionLeaders {
     private static final long RELOAD_AFTER_MS = 1000;
+    private static final long LOAD_RETRY_MS = 500;
     private static final int REPORTS_IN_FLIGHT = 1000;
 
     private final MirrorContext mirror;
@@ -44,9 +49,10 @@ public final class MirrorLeader implements PartitionLeaders {
     private final PartitionLifecycle.Shared shared;
     private final StopPositions positions;
     private final FencedCommits commits;
-    /** States from the journal whose partitions are not loaded yet. */
-    private final Map<MirrorPartition, PartitionState> stored = new HashMap<>();
+    /** The partitions whose stored state is being read, with the tenure for which it is. */
+    private final Map<MirrorPartition, Integer> loading = new HashMap<>();
 
+    private String loadFailure;
     private long actions;
     private boolean started;
     private boolean closed;
@@ -76,36 +82,100 @@ public final class MirrorLeader implements PartitionLeaders {
     /** Resumes every partition in its stored state. Requires that the journal is loaded. */
     public void begin() {
         started = true;
-        stored.putAll(mirror.journal().states(mirror.name()));
+
         shared.fetchers().begin();
         reconcile();
         shared.lag().publish();
         mirror.executor().after(RELOAD_AFTER_MS, () -> partitions.all().forEach(PartitionLifecycle::reloadState));
     }
 
-    /** Loads new partitions, applies changed desired states, and drops partitions that have left the mirror. */
+    /** Loads the partitions that this node has come to lead, applies changed desired states, and drops those that it no longer leads. */
     public void reconcile() {
         if (closed || !started) {
             return;
         }
-        Set<MirrorPartition> current = new HashSet<>();
+        Map<MirrorPartition, Integer> tenures = new HashMap<>();
+        int active = 0;
+        int activeHere = 0;
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
-            for (int partition = 0; partition < topic.partitions(); partition++) {
-                MirrorPartition id = new MirrorPartition(mirror.name(), topic.name(), topic.topicId(), partition);
-                current.add(id);
-                partitions.find(id).orElseGet(() -> load(id, topic)).reconcile(topic);
+            for (MirrorPartition id : mirror.partitionsOf(topic)) {
+                int tenure = mirror.leadership().tenure(id);
+                active += topic.desired() == Desired.MIRRORING ? 1 : 0;
+                if (tenure != Leadership.NONE) {
+                    activeHere += topic.desired() == Desired.MIRRORING ? 1 : 0;
+                    tenures.put(id, tenure);
+                    lead(id, tenure, topic);
+                }
             }
         }
+        loading.keySet().retainAll(tenures.keySet());
         partitions.all().stream()
-                .filter(part -> !current.contains(part.id()))
+                .filter(part -> !tenures.containsKey(part.id()))
                 .toList()
                 .forEach(this::drop);
+        shared.fetchers().throttleShare(activeHere == 0 ? 1 : (double) activeHere / active);
     }
 
-    private PartitionLifecycle load(MirrorPartition id, LocalTopic topic) {
-        PartitionLifecycle part = new PartitionLifecycle(mirror, shared, id, topic.sourceTopicId(), stored.remove(id));
+    private void lead(MirrorPartition id, int tenure, LocalTopic topic) {
+        partitions.find(id).filter(part -> part.tenure() != tenure).ifPresent(this::drop);
+        if (partitions.find(id).isPresent()) {
+            partitions.find(id).get().reconcile(topic);
+        } else if (mirror.leadership().settled(id) && !Integer.valueOf(tenure).equals(loading.put(id, tenure))) {
+            load(id, tenure);
+        }
+    }
+
+    private void load(MirrorPartition id, int tenure) {
+        if (!closed && loading.getOrDefault(id, Leadership.NONE) == tenure) {
+            mirror.whenDone(mirror.journal().load(id), loaded -> onLoaded(id, tenure), failure -> {
+                loadFailure = Texts.reason(failure);
+                mirror.executor().after(LOAD_RETRY_MS, () -> load(id, tenure));
+            });
+        }
+    }
+
+    private void onLoaded(MirrorPartition id, int tenure) {
+        LocalTopic topic = mirror.cluster().topic(id.topic()).orElse(null);
+        if (closed
+                || !loading.remove(id, tenure)
+                || topic == null
+                || !topic.topicId().equals(id.topicId())) {
+            return;
+        }
+        loadFailure = null;
+        PartitionLifecycle part = new PartitionLifecycle(
+                mirror,
+                shared,
+                id,
+                tenure,
+                topic.sourceTopicId(),
+                mirror.journal().state(id).orElse(null));
         partitions.add(part);
-        return part;
+        part.reconcile(topic);
+        if (part.phase() == Phase.MIRRORING && !mirror.leadership().singleNode()) {
+            shared.events().mirroringStarted(); // a sync may have missed the partition during the election
+        }
+    }
+
+    /** Whether all these partitions are loaded here. */
+    public boolean runs(List<At> wanted) {
+        Set<At> loaded = new HashSet<>();
+        partitions
+                .all()
+                .forEach(part -> loaded.add(new At(part.id().topic(), part.id().partition())));
+        return loaded.containsAll(wanted);
+    }
+
+    /** What keeps this node from mirroring. */
+    public List<String> notes() {
+        List<String> notes = new ArrayList<>();
+        if (!shared.source().isReachable() || shared.source().isWrongCluster()) {
+            notes.add(shared.source().status());
+        }
+        if (loadFailure != null && !loading.isEmpty()) {
+            notes.add("partition states cannot be loaded: " + loadFailure);
+        }
+        return notes;
     }
 
     private void drop(PartitionLifecycle part) {
@@ -170,6 +240,17 @@ public final class MirrorLeader implements PartitionLeaders {
     }
 
     @Override
+    public void recheckSource(Runnable then) {
+        serve(() -> {
+            if (shared.source().isWrongCluster()) {
+                shared.source().recheckClusterId(then, failure -> then.run());
+            } else {
+                then.run();
+            }
+        });
+    }
+
+    @Override
     public void sourceRefreshed() {
         serve(shared.fetchers()::onMetadataRefreshed);
     }
@@ -215,7 +296,32 @@ public final class MirrorLeader implements PartitionLeaders {
             Set<Permit> permits,
             List<KnownCommon.Memory> sourceMemory,
             Consumer<TruncationPreview> then) {
-        serve(() -> shared.alignment().preview(topic, permits, sourceMemory, then));
+        previewTruncation(topic, IntStream.range(0, topic.partitions()).boxed().toList(), permits, sourceMemory, then);
+    }
+
+    /** For some partitions of the topic, at least one. Their stored positions are read first, because the topic need not be in a mirror. */
+    public void previewTruncation(
+            LocalTopic topic,
+            List<Integer> numbers,
+            Set<Permit> permits,
+            List<KnownCommon.Memory> sourceMemory,
+            Consumer<TruncationPreview> then) {
+        Consumer<Throwable> failed = failure ->
+                then.accept(TruncationPreview.failed("the logs cannot be compared: " + Texts.reason(failure)));
+        Runnable compare = () -> mirror.whenDone(
+                CompletableFuture.allOf(numbers.stream()
+                        .map(number -> new MirrorPartition(mirror.name(), topic.name(), topic.topicId(), number))
+                        .map(id -> mirror.journal().load(id).toCompletableFuture())
+                        .toArray(CompletableFuture<?>[]::new)),
+                loaded -> shared.alignment().preview(topic, numbers, permits, sourceMemory, then),
+                failed);
+        serve(() -> {
+            if (mirror.leadership().singleNode()) {
+                compare.run();
+            } else {
+                shared.source().metadata(List.of(topic.name()), metadata -> compare.run(), failed);
+            }
+        });
     }
 
     @Override

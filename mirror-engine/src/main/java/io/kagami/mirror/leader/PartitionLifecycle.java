@@ -59,6 +59,7 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
     private final MirrorContext mirror;
     private final Shared shared;
     private final MirrorPartition id;
+    private final int tenure;
     private final StateWriter states;
     private final PartitionFetch fetch;
     private final PartitionAlignment alignment;
@@ -80,10 +81,16 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
 
     /** @param stored null for a new partition */
     PartitionLifecycle(
-            MirrorContext mirror, Shared shared, MirrorPartition id, Uuid sourceTopicId, PartitionState stored) {
+            MirrorContext mirror,
+            Shared shared,
+            MirrorPartition id,
+            int tenure,
+            Uuid sourceTopicId,
+            PartitionState stored) {
         this.mirror = mirror;
         this.shared = shared;
         this.id = id;
+        this.tenure = tenure;
         this.states = new StateWriter(mirror, id, stored, this);
         this.fetch = shared.fetchers().add(id, sourceTopicId, this);
         this.alignment = new PartitionAlignment(fetch, this);
@@ -93,6 +100,10 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
 
     MirrorPartition id() {
         return id;
+    }
+
+    int tenure() {
+        return tenure;
     }
 
     PartitionFetch fetch() {
@@ -162,11 +173,12 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
             return;
         }
         evaluatedFor = wanted;
-        // An offline log may hold records.
-        boolean empty = mirror.local()
-                .position(id)
-                .map(log -> log.startOffset() == log.endOffset())
-                .orElse(false);
+        // A partition that a client has added to a stopped topic has nothing to stop. An offline log may hold records.
+        boolean empty = mirror.leadership().released(id)
+                || mirror.local()
+                        .position(id)
+                        .map(log -> log.startOffset() == log.endOffset())
+                        .orElse(false);
         long rearmMs = RetryPolicy.backoffMs(
                 state() == null ? 1 : Math.max(1, state().retryAttempt()),
                 mirror.options().retry().initialMs(),
@@ -225,7 +237,8 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
     }
 
     private void cancelAction() {
-        action = shared.actions().getAsLong();
+        // Tenures tell the actions of different leaders apart.
+        action = ((long) tenure << Integer.SIZE) + shared.actions().getAsLong();
         writable = false;
         retry.cancel();
     }
@@ -292,7 +305,8 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
             return;
         }
         shared.fetchers().stop(fetch);
-        if (mirror.local().position(id).isEmpty()) {
+        // The state that is being stored may be that of a new start.
+        if (mirror.local().position(id).isEmpty() || states.isProposing()) {
             mirror.executor().after(LOCAL_WAIT_MS, () -> release(releasing));
             return;
         }
@@ -409,7 +423,7 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
                 mirror.local().openTransaction(id),
                 progress,
                 stall,
-                note,
+                note != null ? note : states.writeError().orElse(null),
                 details(log.isPresent(), stall));
     }
 

@@ -117,7 +117,7 @@ final class StopRunner {
                     passNext();
                 }
                 case DONE ->
-                    events.beforeWritable(part.status(), sequence.position().endOffset(), this::finish);
+                    events.beforeWritable(part.status(), sequence.position().endOffset(), this::finish, this::failed);
             }
         }
 

@@ -48,6 +48,10 @@ public interface LocalCluster {
 
     String clusterId();
 
+    default Leadership leadership() {
+        return Leadership.SINGLE_NODE;
+    }
+
     /** Null, or why a topic here can't have this override (unknown key, bad value). */
     default String configProblem(String key, String value) {
         return null;

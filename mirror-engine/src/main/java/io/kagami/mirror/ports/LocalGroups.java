@@ -4,6 +4,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Consumer groups of this cluster. Any thread, nothing blocks. */
@@ -39,8 +40,13 @@ public interface LocalGroups {
     /**
      * @param from what was committed when it was decided, -1 for nothing
      * @param evenIfSubscribed whether it also applies while a live member subscribes to the topic
+     * @param partitionEpoch the partition's leader epoch when it was decided; see {@link #fenceCommits}
      */
-    record Change(long from, Committed to, boolean evenIfSubscribed) {
+    record Change(long from, Committed to, boolean evenIfSubscribed, int partitionEpoch) {
+        public Change(long from, Committed to, boolean evenIfSubscribed) {
+            this(from, to, evenIfSubscribed, Integer.MAX_VALUE);
+        }
+
         public Change(long from, Committed to) {
             this(from, to, false);
         }
@@ -57,6 +63,11 @@ public interface LocalGroups {
 
     /** Completes when all completed commits are on disk. */
     CompletionStage<Void> flush();
+
+    /** After this, no change that was decided before the call is applied to the partition. Within one node, the order of the calls ensures that. */
+    default CompletionStage<Void> fenceCommits(MirrorPartition partition) {
+        return CompletableFuture.completedFuture(null);
+    }
 
     /** Sets every committed offset of the partition above {@code toOffset} to it, durably, in all groups; which ones. */
     CompletionStage<List<Rewound>> rewind(String topic, int partition, long toOffset, int leaderEpoch);

@@ -3,6 +3,7 @@ package io.kagami.mirror.ports;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Receipt;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** What was lost, and what every stop left behind; append-only. Stages complete when the entry is on disk. */
@@ -18,4 +19,9 @@ public interface LossLedger {
 
     /** Number of entries that a mirror has; kinds without any are left out. Never blocks. */
     Map<LedgerEntry.Kind, Long> count(String mirror);
+
+    /** Brings {@link #count} up to date, if the ledger is on another node. */
+    default CompletionStage<Void> refreshCount(String mirror) {
+        return CompletableFuture.completedFuture(null);
+    }
 }

@@ -4,7 +4,6 @@ import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -13,18 +12,21 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Durable, ordered record of partition states. */
 public interface MirrorJournal {
-    /** Completes when {@link #states} and {@link #lastPosition} say all that was stored. */
+    /** Completes when {@link #load} can be called. */
     default CompletionStage<Void> loaded() {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** Every known state of a mirror's partitions. */
-    Map<MirrorPartition, PartitionState> states(String mirror);
+    /**
+     * Reads what is stored about a partition that this node leads. The methods that do not return a stage know a partition only after this. No
+     * write of an earlier leader is accepted afterwards.
+     */
+    default CompletionStage<Void> load(MirrorPartition partition) {
+        return CompletableFuture.completedFuture(null);
+    }
 
     /** The stored state of one partition. */
-    default Optional<PartitionState> state(MirrorPartition partition) {
-        return Optional.ofNullable(states(partition.mirror()).get(partition));
-    }
+    Optional<PartitionState> state(MirrorPartition partition);
 
     /**
      * Makes {@code next} durable if the stored state epoch equals {@code expectedStateEpoch} (0 when nothing is stored); completes with
@@ -60,6 +62,11 @@ public interface MirrorJournal {
     /** All that tells how far the partition is common with that cluster. */
     default KnownCommon.Memory memory(String clusterId, Uuid topicId, int partition) {
         return new KnownCommon.Memory(lastPosition(clusterId, topicId, partition), cuts(topicId, partition));
+    }
+
+    /** As {@link #memory}, for any partition. Fails rather than omit what is stored on another node. */
+    default CompletionStage<KnownCommon.Memory> readMemory(String clusterId, Uuid topicId, int partition) {
+        return loaded().thenApply(done -> memory(clusterId, topicId, partition));
     }
 
     /** Another state was stored meanwhile: re-read and decide again. */

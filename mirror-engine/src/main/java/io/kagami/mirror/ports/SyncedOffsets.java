@@ -3,6 +3,7 @@ package io.kagami.mirror.ports;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 
@@ -20,6 +21,11 @@ public interface SyncedOffsets {
         public static Key ofCompleteness(Uuid topicId, int partition) {
             return new Key(null, topicId, partition);
         }
+    }
+
+    /** Reads the keys that have a group, which {@link #last} knows only on a coordinator that has done so. The others come with their partition. */
+    default CompletionStage<Void> load(String mirror) {
+        return CompletableFuture.completedFuture(null);
     }
 
     /** The value seen last; empty when there was none. */

@@ -7,10 +7,11 @@ import io.kagami.mirror.coordinator.MirrorCommands;
 import io.kagami.mirror.coordinator.MirrorCoordinator;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.leader.MirrorLeader;
+import io.kagami.mirror.leader.SourceRefresh;
+import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.source.SourceCluster;
-import io.kagami.mirror.status.LeaderEvents;
+import io.kagami.mirror.status.MirrorPeer;
 import io.kagami.mirror.status.PartitionLeaders;
-import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.sync.ConfigSync;
 import io.kagami.mirror.sync.RetentionGuard;
 import io.kagami.mirror.sync.Syncs;
@@ -18,55 +19,102 @@ import io.kagami.protocol.client.ClusterClient;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/** Builds the components of one mirror and routes events between them. Used on the mirror's loop only. */
-final class Mirror implements LeaderEvents {
+/** Builds the components of one mirror on this node, and gives them their roles. Used on the mirror's loop only. */
+final class Mirror {
     private static final long JOURNAL_RETRY_MS = 1000;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
+    private final ConfigSync configs;
     private final MirrorLeader leader;
-    private final Syncs syncs;
-    private final MirrorCoordinator coordinator;
+    private final SourceRefresh refresh;
+    private final LocalPeer peer;
+    private final MirrorPeer.Directory peers;
+    private final CoordinatorLink link;
+    private final UnaryOperator<PartitionLeaders> routing;
+    /** Null unless this node is the mirror's coordinator. */
+    private Coordination coordination;
+
     private boolean started;
     private boolean closed;
 
     /**
      * @param pinned the source's cluster id, or null before the first contact
-     * @param routing given this broker's leader, returns the way to the leaders of all partitions; on one node it is the identity
+     * @param others this mirror on the other nodes
+     * @param routing wraps the coordinator's way to the partition leaders
      */
     Mirror(
             MirrorContext mirror,
             FlightBudget budget,
             ClusterClient client,
             String pinned,
+            MirrorPeer.Directory others,
             UnaryOperator<PartitionLeaders> routing) {
         this.mirror = mirror;
+        this.routing = routing;
         this.source = new SourceCluster(mirror, client, pinned, clusterId -> leader().onWrongCluster());
-        ConfigSync configs = new ConfigSync(mirror, source);
-        this.leader = new MirrorLeader(mirror, source, budget, new RetentionGuard(mirror, configs), this);
-        PartitionLeaders leaders = routing.apply(leader);
-        this.syncs = new Syncs(mirror, source, leaders, configs);
-        this.coordinator = new MirrorCoordinator(mirror, source, leaders, syncs);
+        this.configs = new ConfigSync(mirror, source);
+        this.peers = (node, name, timeoutMs) ->
+                node == mirror.leadership().self() ? peer() : others.on(node, name, timeoutMs);
+        this.link = new CoordinatorLink(mirror, peers);
+        RoutedEvents events = new RoutedEvents(mirror, link, () -> coordination, configs::soon);
+        this.leader = new MirrorLeader(mirror, source, budget, new RetentionGuard(mirror, configs), events);
+        this.refresh = new SourceRefresh(mirror, source, leader::sourceRefreshed);
+        this.peer = new LocalPeer(mirror, leader, () -> coordination);
+        followCoordinatorTerm();
+    }
+
+    /** Returns whether a new term has begun. */
+    private boolean followCoordinatorTerm() {
+        int term = mirror.leadership().coordinatorTerm(mirror.name());
+        if (coordination != null && coordination.term() != term) {
+            coordination.close();
+            coordination = null;
+        }
+        if (coordination != null || term == Leadership.NONE) {
+            return false;
+        }
+        // A term ends when a single node becomes a cluster.
+        boolean alone = mirror.leadership().singleNode();
+        coordination = new Coordination(
+                term,
+                mirror,
+                source,
+                configs,
+                scoped -> routing.apply(alone ? leader : new RoutedLeaders(scoped, peers, leader)));
+        return true;
     }
 
     /** Starts the components as soon as the journal is loaded. */
     void begin() {
-        mirror.onLoop(mirror.journal().loaded(), loaded -> start(), failure -> mirror.executor()
+        mirror.whenDone(mirror.journal().loaded(), loaded -> start(), failure -> mirror.executor()
                 .after(JOURNAL_RETRY_MS, this::begin));
     }
 
     private void start() {
-        if (!closed) {
-            started = true;
-            leader.begin();
-            coordinator.begin();
-            syncs.begin();
+        if (closed) {
+            return;
         }
+        started = true;
+        followCoordinatorTerm();
+        leader.begin();
+        if (coordination != null) {
+            coordination.begin();
+        } else {
+            configs.soon();
+        }
+        refresh.enable(coordination == null);
     }
 
     /** The destination's metadata has changed. */
     void reconcile() {
-        leader.reconcile();
+        if (started && !closed) {
+            if (followCoordinatorTerm()) {
+                coordination.begin();
+            }
+            refresh.enable(coordination == null);
+            leader.reconcile();
+        }
     }
 
     /**
@@ -96,9 +144,12 @@ final class Mirror implements LeaderEvents {
 
     private void configured() {
         leader.configured();
-        if (started) {
-            syncs.configured();
-            coordinator.configured();
+        if (coordination != null && coordination.isRunning()) {
+            coordination.syncs().configured();
+            coordination.coordinator().configured();
+        } else if (started) {
+            configs.soon();
+            refresh.run();
         }
     }
 
@@ -110,42 +161,38 @@ final class Mirror implements LeaderEvents {
         return leader;
     }
 
+    /** Thread-safe. */
+    LocalPeer peer() {
+        return peer;
+    }
+
+    /** Thread-safe. */
+    CoordinatorLink link() {
+        return link;
+    }
+
+    /** This and the next two need a node that is the coordinator. */
     Syncs syncs() {
-        return syncs;
+        return coordination.syncs();
     }
 
     MirrorCoordinator coordinator() {
-        return coordinator;
+        return coordination.coordinator();
     }
 
     MirrorCommands commands() {
-        return coordinator.commands();
-    }
-
-    @Override
-    public void mirroringStarted() {
-        syncs.mirroring();
-    }
-
-    @Override
-    public void topicUnknown(String topic) {
-        coordinator.onTopicUnknown(topic);
-    }
-
-    @Override
-    public void beforeWritable(PartitionStatus partition, long mirroredEnd, Runnable proceed) {
-        syncs.clampOffsets(partition, mirroredEnd, proceed);
-    }
-
-    @Override
-    public void writable(String topic) {
-        coordinator.onWritable(topic);
+        return coordinator().commands();
     }
 
     void close() {
         closed = true;
-        coordinator.close();
-        syncs.close();
+        link.close();
+        peer.close();
+        if (coordination != null) {
+            coordination.close();
+        }
+        configs.close();
+        refresh.enable(false);
         leader.close();
         source.close();
         mirror.meters().close();

@@ -42,6 +42,7 @@ final class OpenRequests {
 
     private static void fail(CompletableFuture<?> response) {
         response.completeExceptionally(new Refused(
-                Errors.COORDINATOR_NOT_AVAILABLE.code(), "the mirror was deleted, or this broker is shutting down"));
+                Errors.COORDINATOR_NOT_AVAILABLE.code(),
+                "the mirror was deleted, its coordinator has moved, or the broker is shutting down"));
     }
 }

@@ -7,7 +7,7 @@ import io.kagami.mirror.MirrorEngine;
 import io.kagami.mirror.MirrorLoop;
 import io.kagami.mirror.MirrorMeters;
 import io.kagami.mirror.MirrorSpec;
-import io.kagami.mirror.coordinator.MirrorCommands;
+import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
@@ -20,6 +20,8 @@ import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.LossLedger;
 import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.status.MirrorPeer;
+import io.kagami.mirror.status.MirrorPeer.Command;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -33,7 +35,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -45,11 +46,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,6 +56,8 @@ import org.slf4j.LoggerFactory;
 public final class RunningMirrors implements MirrorEngine {
     private static final Logger LOG = LoggerFactory.getLogger(RunningMirrors.class);
     private static final long CLOSE_WAIT_MS = 5000;
+    /** How long another node may take for a request, in addition to the timeout of a drain. */
+    private static final long FORWARD_TIMEOUT_MS = 120_000;
 
     private final LocalPartitions local;
     private final LocalCluster cluster;
@@ -64,6 +65,7 @@ public final class RunningMirrors implements MirrorEngine {
     private final LossLedger ledger;
     private final LocalGroups groups;
     private final SyncedOffsets synced;
+    private final MirrorPeer.Directory peers;
     private EngineOptions options;
     private final InstantSource clock;
     private final MeterRegistry registry;
@@ -76,8 +78,7 @@ public final class RunningMirrors implements MirrorEngine {
     private boolean closed;
 
     /** @param pending whether a reconciliation is queued, so that consecutive metadata changes share one */
-    private record Entry(
-            MirrorSpec spec, OpenRequests requests, MirrorLoop loop, Mirror mirror, AtomicBoolean pending) {
+    private record Entry(MirrorSpec spec, MirrorLoop loop, Mirror mirror, AtomicBoolean pending) {
         void reconcileSoon() {
             if (pending.compareAndSet(false, true)) {
                 loop.post(() -> {
@@ -95,6 +96,7 @@ public final class RunningMirrors implements MirrorEngine {
             LossLedger ledger,
             LocalGroups groups,
             SyncedOffsets synced,
+            MirrorPeer.Directory peers,
             EngineOptions options,
             MirrorCredentials credentials,
             InstantSource clock,
@@ -105,6 +107,7 @@ public final class RunningMirrors implements MirrorEngine {
         this.ledger = ledger;
         this.groups = groups;
         this.synced = synced;
+        this.peers = peers;
         this.options = options;
         this.clock = clock;
         this.credentials = credentials;
@@ -168,8 +171,9 @@ public final class RunningMirrors implements MirrorEngine {
             return running;
         }
         MirrorConfig config = running.spec().configs().equals(spec.configs()) ? null : parse(spec);
-        Entry now = new Entry(spec, running.requests(), running.loop(), running.mirror(), running.pending());
+        Entry now = new Entry(spec, running.loop(), running.mirror(), running.pending());
         mirrors.put(spec.name(), now);
+        now.loop().post(() -> now.mirror().source().onPinned(spec.sourceClusterId()));
         if (config != null) {
             LOG.atInfo().addKeyValue("mirror", spec.name()).log("The configuration of the mirror was changed");
             now.loop().post(() -> now.mirror().configure(config, () -> client(spec.name(), config)));
@@ -226,8 +230,8 @@ public final class RunningMirrors implements MirrorEngine {
                 synced,
                 new MirrorMeters(registry, spec.name(), loop));
         Mirror mirror = new Mirror(
-                context, budget, client(spec.name(), config), spec.sourceClusterId(), UnaryOperator.identity());
-        mirrors.put(spec.name(), new Entry(spec, new OpenRequests(), loop, mirror, new AtomicBoolean()));
+                context, budget, client(spec.name(), config), spec.sourceClusterId(), peers, UnaryOperator.identity());
+        mirrors.put(spec.name(), new Entry(spec, loop, mirror, new AtomicBoolean()));
         loop.post(mirror::begin);
     }
 
@@ -236,7 +240,6 @@ public final class RunningMirrors implements MirrorEngine {
         mirrors.remove(entry.spec().name(), entry);
         CompletableFuture<Void> done = new CompletableFuture<>();
         entry.loop().post(() -> {
-            entry.requests().close();
             entry.mirror().close();
             entry.loop().shutdown();
             done.complete(null);
@@ -244,91 +247,90 @@ public final class RunningMirrors implements MirrorEngine {
         return done;
     }
 
-    private interface Command {
-        void run(MirrorCommands commands, CompletableFuture<List<TopicResult>> response);
+    /**
+     * The mirror on this node, for calls from the others.
+     *
+     * @throws Refused if there is no such mirror
+     */
+    public MirrorPeer peer(String mirror) {
+        return running(mirror).peer();
     }
 
-    private CompletionStage<List<TopicResult>> command(String name, Command command) {
-        return onLoop(name, (entry, response) -> command.run(entry.mirror().commands(), response));
-    }
-
-    private <T> CompletionStage<T> onLoop(String name, BiConsumer<Entry, CompletableFuture<T>> work) {
-        CompletableFuture<T> response = new CompletableFuture<>();
+    private Mirror running(String name) {
         Entry entry = mirrors.get(name);
         if (entry == null) {
-            response.completeExceptionally(
-                    new Refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror \"" + name + "\"."));
-            return response;
+            throw new Refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror \"" + name + "\".");
         }
-        if (!journal.loaded().toCompletableFuture().isDone()) {
-            response.completeExceptionally(new Refused(
-                    Errors.COORDINATOR_LOAD_IN_PROGRESS.code(), "Mirror states are still loading; retry the request."));
-            return response;
+        return entry.mirror();
+    }
+
+    private <T> CompletionStage<T> atCoordinator(
+            String mirror, long timeoutMs, boolean repeatable, Function<MirrorPeer, CompletionStage<T>> work) {
+        try {
+            return running(mirror).link().call(FORWARD_TIMEOUT_MS + timeoutMs, repeatable, work);
+        } catch (Refused e) {
+            return CompletableFuture.failedFuture(e);
         }
-        entry.requests().add(response);
-        entry.loop().post(() -> {
-            try {
-                work.accept(entry, response);
-            } catch (Refused e) {
-                response.completeExceptionally(e);
-            } catch (RuntimeException e) {
-                response.completeExceptionally(
-                        new Refused(Errors.UNKNOWN_SERVER_ERROR.code(), "the mirror engine failed: " + e));
-                throw e; // the loop logs it
-            }
-        });
-        return response;
+    }
+
+    /** A repeated recopy would empty the log again. Every other command finds what its first run did. */
+    private CompletionStage<MirrorResponse> command(String mirror, Command command, StopRequest arguments) {
+        boolean repeatable = !arguments.permits().contains(Permit.RECOPY);
+        return atCoordinator(mirror, arguments.timeoutMs(), repeatable, peer -> peer.command(command, arguments));
+    }
+
+    private CompletionStage<List<TopicResult>> command(
+            String mirror, Command command, List<String> topics, List<String> exclude, Set<Permit> permits) {
+        return command(mirror, command, new StopRequest(topics, exclude, permits, Drain.WAIT_MS))
+                .thenApply(MirrorResponse::topics);
     }
 
     @Override
     public CompletionStage<List<TopicResult>> start(
             String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
-        return command(mirror, (commands, response) -> commands.start(topics, exclude, permits, response));
+        return command(mirror, Command.START, topics, exclude, permits);
     }
 
     @Override
     public CompletionStage<List<TopicResult>> pause(String mirror, List<String> topics, List<String> exclude) {
-        return command(mirror, (commands, response) -> commands.pause(topics, exclude, response));
+        return command(mirror, Command.PAUSE, topics, exclude, Set.of());
     }
 
     @Override
     public CompletionStage<List<TopicResult>> resume(String mirror, List<String> topics, List<String> exclude) {
-        return command(mirror, (commands, response) -> commands.resume(topics, exclude, response));
+        return command(mirror, Command.RESUME, topics, exclude, Set.of());
     }
 
     @Override
     public CompletionStage<List<TopicResult>> stop(
             String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
-        return command(mirror, (commands, response) -> commands.stop(topics, exclude, permits, response));
+        return command(mirror, Command.STOP, topics, exclude, permits);
     }
 
     @Override
     public CompletionStage<MirrorResponse> stop(String mirror, StopRequest request) {
-        List<String> warnings = new ArrayList<>();
-        return command(mirror, (commands, response) -> commands.stop(request, warnings, response))
-                .thenApply(results -> new MirrorResponse((short) 0, null, results, warnings));
+        return command(mirror, Command.STOP, request);
     }
 
     @Override
     public CompletionStage<List<TopicResult>> recover(
             String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
-        return command(mirror, (commands, response) -> commands.recover(topics, exclude, permits, response));
+        return command(mirror, Command.RECOVER, topics, exclude, permits);
     }
 
     @Override
     public CompletionStage<MirrorDescription> describe(String mirror, boolean withPartitions) {
-        return onLoop(
-                mirror, (entry, response) -> entry.mirror().coordinator().describe(withPartitions, response::complete));
+        return atCoordinator(mirror, 0, true, peer -> peer.describe(withPartitions));
     }
 
     @Override
     public CompletionStage<SourceCheck> checkSource(String mirror) {
-        return onLoop(mirror, (entry, response) -> entry.mirror().coordinator().checkSource(response::complete));
+        return atCoordinator(mirror, 0, true, MirrorPeer::checkSource);
     }
 
     @Override
     public CompletionStage<KnownCommon.Memory> memory(String clusterId, Uuid topicId, int partition) {
-        return journal.loaded().thenApply(done -> journal.memory(clusterId, topicId, partition));
+        return journal.readMemory(clusterId, topicId, partition);
     }
 
     @Override

@@ -286,6 +286,13 @@ public final class SourceCluster {
         return "the source cluster id is " + wrongClusterId + ", but this mirror is pinned to " + pinned;
     }
 
+    /** Another node has pinned the source. */
+    public void onPinned(String clusterId) {
+        if (pinned == null) {
+            pinned = clusterId;
+        }
+    }
+
     public String pinned() {
         return pinned;
     }

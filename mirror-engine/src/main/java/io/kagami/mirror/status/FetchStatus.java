@@ -3,7 +3,7 @@ package io.kagami.mirror.status;
 /**
  * How far a partition has followed its source. An unknown number is -1; times are wall-clock times.
  *
- * @param mirroredEnd the destination's end offset, or the offset after a quarantined batch that follows it
+ * @param mirroredEnd the destination's high watermark, or the offset after a quarantined batch that follows it
  * @param lag known only while a live connection confirms the source's end offset
  * @param caughtUpAtMs when the destination last had every record of the source
  * @param responded whether a fetch response has reported the partition since it was assigned to its fetcher

@@ -15,13 +15,16 @@ import org.apache.kafka.common.Uuid;
  * The only way in which per-mirror work reaches partitions. Requests and responses are immutable values, so an implementation can send them to other brokers.
  *
  * <p>Methods are called on the mirror's loop. A callback runs once, as a later task of that loop, unless the mirror has closed. A response can be out of date
- * when it arrives, and it omits partitions that no leader has loaded yet.
+ * when it arrives, and a partition that no leader has loaded is omitted or {@link PartitionStatus#unknown}.
  */
 public interface PartitionLeaders {
     void statuses(Collection<String> topics, Consumer<StatusSnapshot> then);
 
     /** Responds when the leaders have started to act on the desired states in the current metadata. */
     void applyDesiredStates(Runnable then);
+
+    /** Leaders that found another cluster at the source's address check it again. */
+    void recheckSource(Runnable then);
 
     /** The source's metadata was refreshed: the leaders check epochs, log start offsets and fetcher assignments. */
     void sourceRefreshed();

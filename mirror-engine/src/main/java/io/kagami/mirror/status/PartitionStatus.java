@@ -39,6 +39,35 @@ public record PartitionStatus(
         details = List.copyOf(details);
     }
 
+    /** For a partition whose leader has not reported it. Its note is the reason. */
+    public static PartitionStatus unknown(MirrorPartition id, String reason) {
+        FetchStatus fetch = new FetchStatus(-1, new SourceEnd(-1, -1), -1, -1, -1, -1, false, -1, null);
+        return new PartitionStatus(
+                id,
+                null,
+                null,
+                -1,
+                null,
+                false,
+                Optional.empty(),
+                -1,
+                fetch,
+                Optional.empty(),
+                reason,
+                List.of(reason));
+    }
+
+    public boolean isUnknown() {
+        return action < 0;
+    }
+
+    /** The state as operators see it. */
+    public String stateName() {
+        return isUnknown()
+                ? "UNKNOWN"
+                : reportedState == null ? "NONE" : reportedState.phase().name();
+    }
+
     /** Null before the first state. */
     public Phase phase() {
         return state == null ? null : state.phase();

@@ -9,8 +9,16 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The statuses of some topics' partitions, ordered by partition number. */
-public record StatusSnapshot(Map<String, List<PartitionStatus>> byTopic) {
+/**
+ * The statuses of some topics' partitions, ordered by partition number.
+ *
+ * @param notes what other nodes report about their own connection to the source
+ */
+public record StatusSnapshot(Map<String, List<PartitionStatus>> byTopic, List<String> notes) {
+    public StatusSnapshot(Map<String, List<PartitionStatus>> byTopic) {
+        this(byTopic, List.of());
+    }
+
     public StatusSnapshot {
         byTopic = Collections.unmodifiableMap(new TreeMap<>(byTopic));
     }

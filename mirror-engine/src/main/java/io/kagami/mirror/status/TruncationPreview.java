@@ -1,6 +1,7 @@
 package io.kagami.mirror.status;
 
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The records that mirroring into an existing topic would truncate.
@@ -12,11 +13,30 @@ import java.util.List;
  */
 public record TruncationPreview(
         List<String> problems, List<Range> diverged, List<Range> unrelated, List<Range> permitted) {
+    public static final TruncationPreview NOTHING = new TruncationPreview(List.of(), List.of(), List.of(), List.of());
+
     public TruncationPreview {
         problems = List.copyOf(problems);
         diverged = List.copyOf(diverged);
         unrelated = List.copyOf(unrelated);
         permitted = List.copyOf(permitted);
+    }
+
+    public static TruncationPreview failed(String problem) {
+        return new TruncationPreview(List.of(problem), List.of(), List.of(), List.of());
+    }
+
+    /** Combines the previews of different partitions. */
+    public TruncationPreview plus(TruncationPreview other) {
+        return new TruncationPreview(
+                both(problems, other.problems),
+                both(diverged, other.diverged),
+                both(unrelated, other.unrelated),
+                both(permitted, other.permitted));
+    }
+
+    private static <T> List<T> both(List<T> first, List<T> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
     }
 
     /** The offsets [from, end) of one partition. */

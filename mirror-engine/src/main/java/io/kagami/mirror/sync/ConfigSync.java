@@ -57,12 +57,29 @@ public final class ConfigSync {
     /** By topic, the retention and compaction configs that were last compared with the source's. */
     private final Map<String, Map<String, String>> cleaningValues = new HashMap<>();
 
+    /** Only the coordinator changes configs. The other nodes read the source's to decide what they may delete from their own logs. */
+    private boolean coordinating;
+
     public ConfigSync(MirrorContext mirror, SourceCluster source) {
         this.mirror = mirror;
         this.source = source;
         this.configs = new SourceConfigs(mirror, source);
         this.timer = new SyncTimer(
                 mirror, MirrorMeters.CONFIGS, () -> mirror.options().refreshIntervalMs(), this::round);
+    }
+
+    void coordinate(boolean wanted) {
+        coordinating = wanted;
+        cleaningValues.clear();
+    }
+
+    /** Schedules an early round, which starts the periodic ones. */
+    public void soon() {
+        timer.soon();
+    }
+
+    public void close() {
+        timer.close();
     }
 
     SyncTimer timer() {
@@ -192,7 +209,11 @@ public final class ConfigSync {
 
         /** Protections are stored first, because they must not wait for a source that is down. */
         void begin() {
-            alterEach(topics.iterator(), this::protections, () -> configs.read(topics, this::onRead));
+            alterEach(topics.iterator(), this::protections, () -> {
+                // From now on the marker holds the log start, so that the coordinator can release it.
+                heldStarts.removeIf(topic -> !coordinating && RetentionRules.isStartHeld(destination(topic)));
+                configs.read(topics, this::onRead);
+            });
         }
 
         private void onRead(SourceConfigs.Found found) {
@@ -223,6 +244,9 @@ public final class ConfigSync {
 
         /** @param read null if this round could not read the topic */
         private Map<String, String> decide(String topic, EffectiveConfigs read) {
+            if (!coordinating) {
+                return Map.of();
+            }
             DestinationConfigs destination = destination(topic);
             if (read == null) {
                 boolean unknown = configs.isDenied(topic) && configs.last(topic).isEmpty();
@@ -299,7 +323,9 @@ public final class ConfigSync {
                                     || RetentionRules.placeholders(destination).isEmpty()));
             if (allowed) {
                 Map<String, String> values = RetentionRules.cleaningValues(destination);
-                cleaningValues.put(topic, values);
+                if (coordinating) {
+                    cleaningValues.put(topic, values);
+                }
                 mirror.cluster().allowCleaning(topic, values);
             } else {
                 mirror.cluster().suspendCleaning(topic);

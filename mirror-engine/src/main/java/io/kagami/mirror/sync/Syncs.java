@@ -116,6 +116,7 @@ public final class Syncs {
     }
 
     public void begin() {
+        configSync.coordinate(true);
         configs.begin();
         synced.load();
         groups.begin();
@@ -192,7 +193,7 @@ public final class Syncs {
 
     public void close() {
         groups.close();
-        configs.close();
+        configSync.coordinate(false);
         acls.close();
     }
 }

@@ -107,6 +107,7 @@ class LoopSimulationTest {
                     new FlightBudget(OPTIONS.inFlightBytesMax()),
                     new SimClient(sim, source),
                     null,
+                    SimWorld.NO_PEERS,
                     UnaryOperator.identity());
             site.mirror = made;
             site.broker.onChange = () -> site.executor.post(made::reconcile);

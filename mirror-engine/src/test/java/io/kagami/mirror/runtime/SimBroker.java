@@ -761,11 +761,6 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
     }
 
     @Override
-    public Map<MirrorPartition, PartitionState> states(String mirror) {
-        return Map.copyOf(states);
-    }
-
-    @Override
     public Optional<PartitionState> state(MirrorPartition partition) {
         return Optional.ofNullable(states.get(partition));
     }

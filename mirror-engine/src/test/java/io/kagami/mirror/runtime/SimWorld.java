@@ -14,6 +14,7 @@ import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.status.MirrorPeer;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -30,6 +31,10 @@ import java.util.concurrent.CompletableFuture;
 class SimWorld {
     private static final EngineOptions OPTIONS =
             new EngineOptions(2000, 2, RetryPolicy.DEFAULT, 4 * 1024 * 1024, 128 * 1024 * 1024);
+
+    static final MirrorPeer.Directory NO_PEERS = (node, mirror, timeoutMs) -> {
+        throw new AssertionError("a single node calls node " + node);
+    };
 
     final Sim sim;
     final SimSource source;
@@ -93,6 +98,7 @@ class SimWorld {
                 budget,
                 client,
                 broker.pinned,
+                NO_PEERS,
                 leaders -> leaderLatencyMs == 0
                         ? leaders
                         : SlowLeaders.of(leaders, executor, () -> sim.latency(leaderLatencyMs)));

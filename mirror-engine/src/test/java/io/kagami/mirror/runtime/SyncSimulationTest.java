@@ -70,7 +70,8 @@ class SyncSimulationTest {
                     groups,
                     synced,
                     new MirrorMeters(new SimpleMeterRegistry(), "m", executor));
-            Mirror made = new Mirror(context, budget, client, broker.pinned, UnaryOperator.identity());
+            Mirror made =
+                    new Mirror(context, budget, client, broker.pinned, SimWorld.NO_PEERS, UnaryOperator.identity());
             mirror = made;
             Sim.SimExecutor own = executor;
             broker.onChange = () -> own.post(made::reconcile);

@@ -35,11 +35,9 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class CreatePartitionsHandler {
     private final Cluster cluster;
-    private final MirroredTopics mirrored;
 
-    CreatePartitionsHandler(Cluster cluster, MirroredTopics mirrored) {
+    CreatePartitionsHandler(Cluster cluster) {
         this.cluster = cluster;
-        this.mirrored = mirrored;
     }
 
     CompletionStage<ApiMessage> create(Request request, Session session) {
@@ -95,8 +93,7 @@ final class CreatePartitionsHandler {
             return CompletableFuture.completedFuture(refusal);
         }
         int added = asked.count() - topic.partitions();
-        return mirrored.beforeGrowth(topic, asked.count())
-                .thenCompose(ready -> cluster.growTopic(topic.id(), added, placement(asked, topic)))
+        return cluster.growTopic(topic.id(), added, placement(asked, topic))
                 .handle((image, failure) -> failure == null ? null : MetadataErrors.refusalIn(failure));
     }
 
@@ -122,7 +119,7 @@ final class CreatePartitionsHandler {
                     Errors.INVALID_TOPIC_EXCEPTION,
                     "Topic '" + topic.name() + "' is the broker's own: it keeps its number of partitions.");
         }
-        if (topic.mirrored() || mirrored.stopping(topic)) {
+        if (topic.mirrored() || topic.stopping()) {
             return ClusterRules.growthOfAMirrorTopic(topic);
         }
         if (asked.count() > ClusterRules.PARTITIONS_MAX) {

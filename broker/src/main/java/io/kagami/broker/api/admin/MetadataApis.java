@@ -15,14 +15,11 @@ public final class MetadataApis {
      * @param led whether the log of a partition that this broker leads can be read; if not, the partition has no leader
      */
     public static Map<Short, Handler> handlers(
-            Cluster cluster,
-            MetadataOptions options,
-            BiPredicate<String, Integer> led,
-            MirroredTopics mirrored,
-            ConfigAdmission admission) {
+            Cluster cluster, MetadataOptions options, BiPredicate<String, Integer> led, ConfigAdmission admission) {
+
         MetadataHandler metadata = new MetadataHandler(cluster, options, led);
-        TopicHandler topics = new TopicHandler(cluster, options, mirrored);
-        CreatePartitionsHandler growth = new CreatePartitionsHandler(cluster, mirrored);
+        TopicHandler topics = new TopicHandler(cluster, options);
+        CreatePartitionsHandler growth = new CreatePartitionsHandler(cluster);
         ConfigHandler configs = new ConfigHandler(cluster, options);
         AlterConfigsHandler alterations = new AlterConfigsHandler(cluster, options, admission);
         ReassignmentsHandler reassignments = new ReassignmentsHandler(cluster);

@@ -49,11 +49,10 @@ final class TopicHandler {
 
     private final Cluster cluster;
     private final MetadataOptions options;
-    private final MirroredTopics mirrored;
 
-    TopicHandler(Cluster cluster, MetadataOptions options, MirroredTopics mirrored) {
+    TopicHandler(Cluster cluster, MetadataOptions options) {
         this.cluster = cluster;
-        this.mirrored = mirrored;
+
         this.options = options;
     }
 
@@ -306,7 +305,7 @@ final class TopicHandler {
             refusal = new Refusal(
                     Errors.INVALID_TOPIC_EXCEPTION.code(),
                     "Topic '" + topic.name() + "' stores mirror state and cannot be deleted.");
-        } else if (mirrored.stopping(topic)) {
+        } else if (topic.stopping()) {
             refusal = new Refusal(
                     Errors.INVALID_REQUEST.code(),
                     "Topic '" + topic.name() + "' belongs to the mirror '" + topic.mirror()

@@ -15,7 +15,6 @@ import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.peer.Peers;
 import io.kagami.broker.time.Clocks;
-import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.protocol.client.Connection;
 import java.time.InstantSource;
 import java.util.List;
@@ -121,7 +120,7 @@ public final class GroupApis implements AutoCloseable {
     }
 
     /** Groups as the mirrors see them. */
-    public LocalGroups local() {
+    public CoordinatorGroups local() {
         return new CoordinatorGroups(coordinator);
     }
 

@@ -69,7 +69,7 @@ final class MirrorGuards {
             case NODE_MESSAGES -> Guard.OPEN; // refused on all listeners but the controller listener, which checks it
             case DESCRIBE_CLUSTER_MIRRORS -> MirrorGuards::describe;
             case READ_MIRROR_LEDGER -> MirrorGuards::readLedger;
-            case READ_MIRROR_STATES, WRITE_MIRROR_STATES, READ_MIRROR_OFFSETS, BUMP_LEADER_EPOCHS ->
+            case READ_MIRROR_STATES, WRITE_MIRROR_STATES, READ_MIRROR_OFFSETS, BUMP_LEADER_EPOCHS, NODE_CALLS ->
                 Guard.cluster(CLUSTER_ACTION);
         };
     }

@@ -47,7 +47,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -65,15 +64,11 @@ public final class MirrorHandler {
     private final Cluster cluster;
     private final MirrorEngine engine;
     private final ConfigAdmission admission;
-    private final Predicate<TopicImage> stopped;
 
-    /** @param stopped whether a topic's stop has ended in all its partitions; may be {@link Refused} while that is not known */
-    public MirrorHandler(
-            Cluster cluster, MirrorEngine engine, ConfigAdmission admission, Predicate<TopicImage> stopped) {
+    public MirrorHandler(Cluster cluster, MirrorEngine engine, ConfigAdmission admission) {
         this.admission = admission;
         this.cluster = cluster;
         this.engine = engine;
-        this.stopped = stopped;
     }
 
     /** By api key. */
@@ -257,7 +252,7 @@ public final class MirrorHandler {
             throw unknown(mirror);
         }
         for (TopicImage topic : image.topics().values()) {
-            if (mirror.equals(topic.mirror()) && !stopped.test(topic)) {
+            if (mirror.equals(topic.mirror()) && (topic.mirrored() || topic.stopping())) {
                 throw new Refused(
                         MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code(),
                         "Topic '" + topic.name() + "' of the mirror '" + mirror + "' is not stopped: stop it first.");

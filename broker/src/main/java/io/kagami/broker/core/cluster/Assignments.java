@@ -7,12 +7,16 @@ import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnregistered;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
 import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
 import io.kagami.broker.core.cluster.ReplicationChange.LogEndsReported;
+import io.kagami.broker.core.cluster.ReplicationChange.LogsTruncated;
+import io.kagami.broker.core.cluster.ReplicationChange.MirrorsReleased;
 import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
 import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
+import io.kagami.broker.core.cluster.ReplicationChange.TruncationsApplied;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /** Applies one {@link ReplicationChange} to the brokers and partitions of a state. */
@@ -66,7 +70,22 @@ final class Assignments {
             r.reassignments().stream()
                     .filter(each ->
                             ReplicationRules.checkReassignment(state, each).isEmpty())
-                    .forEach(each -> change(each.id(), partition -> partition.reassign(each.target())));
+                    .forEach(each -> change(each.id(), partition -> partition.reassign(each.target(), index)));
+        } else if (record instanceof LogsTruncated r) {
+            r.points()
+                    .forEach(each -> replace(
+                            each.id(),
+                            (topic, partition) -> MirroringRules.truncated(partition, r.broker(), each, index)));
+        } else if (record instanceof TruncationsApplied r) {
+            r.applied()
+                    .forEach(each -> replace(
+                            each.id(),
+                            (topic, partition) ->
+                                    MirroringRules.truncationApplied(partition, r.broker(), each.index())));
+        } else if (record instanceof MirrorsReleased r) {
+            r.releases()
+                    .forEach(each ->
+                            replace(each.id(), (topic, partition) -> MirroringRules.released(partition, topic, each)));
         } else {
             throw new AssertionError(record);
         }
@@ -105,12 +124,25 @@ final class Assignments {
     }
 
     private void change(TopicImage topic, int number, ReplicationPolicy policy, Consumer<PartitionChange> event) {
-        PartitionImage before =
-                changed.getOrDefault(topic.name(), topic.partitionImages()).get(number);
-        PartitionChange change = new PartitionChange(before, brokers, policy);
+        PartitionChange change = new PartitionChange(current(topic, number), brokers, policy);
         event.accept(change);
-        PartitionImage after = change.result();
-        if (!after.equals(before)) {
+        set(topic, number, change.result());
+    }
+
+    /** For a change that cannot lead to an election. */
+    private void replace(PartitionId id, BiFunction<TopicImage, PartitionImage, PartitionImage> rule) {
+        if (state.partition(id).isPresent()) {
+            TopicImage topic = state.topic(id.topicId()).orElseThrow();
+            set(topic, id.partition(), rule.apply(topic, current(topic, id.partition())));
+        }
+    }
+
+    private PartitionImage current(TopicImage topic, int number) {
+        return changed.getOrDefault(topic.name(), topic.partitionImages()).get(number);
+    }
+
+    private void set(TopicImage topic, int number, PartitionImage after) {
+        if (!after.equals(current(topic, number))) {
             changed.computeIfAbsent(topic.name(), name -> new ArrayList<>(topic.partitionImages()))
                     .set(number, after);
         }

@@ -13,9 +13,14 @@ public final class Brokers {
 
     private final SortedMap<Integer, BrokerImage> nodes;
     private final List<BrokerImage> brokers;
+    private final int metadataVersion;
 
     private Brokers(SortedMap<Integer, BrokerImage> nodes) {
         this.nodes = Collections.unmodifiableSortedMap(nodes);
+        this.metadataVersion = nodes.values().stream()
+                .mapToInt(node -> node.registration().version())
+                .min()
+                .orElse(Registration.VERSION_2);
         this.brokers = nodes.values().stream()
                 .filter(node -> node.registration().broker())
                 .toList();
@@ -58,6 +63,16 @@ public final class Brokers {
     /** Whether the cluster has at most one node. That node leads all partitions, without elections. */
     public boolean singleNode() {
         return nodes.size() <= 1;
+    }
+
+    /** The highest metadata version that every node can apply. It never decreases, because an older node cannot register. */
+    public int metadataVersion() {
+        return metadataVersion;
+    }
+
+    /** False during a rolling upgrade, while some node cannot run mirrors together with others. */
+    public boolean mirrorsReplicate() {
+        return metadataVersion > Registration.VERSION_2;
     }
 
     Brokers with(BrokerImage node) {

@@ -189,7 +189,7 @@ public final class ClusterRules {
         if (topic == null) {
             return unknownTopic(record.id());
         }
-        return topic.mirrored()
+        return topic.mirrored() || stopping(state, topic)
                 ? Refusal.of(
                         Errors.INVALID_REQUEST,
                         "Topic '" + topic.name() + "' belongs to the mirror '" + topic.mirror()
@@ -202,7 +202,7 @@ public final class ClusterRules {
         if (topic == null) {
             return unknownTopic(record.id());
         }
-        if (topic.mirrored() && !record.byMirror()) {
+        if ((topic.mirrored() || stopping(state, topic)) && !record.byMirror()) {
             return growthOfAMirrorTopic(topic);
         }
         if (record.firstPartition() != topic.partitions()) {
@@ -276,7 +276,7 @@ public final class ClusterRules {
             return unknownMirror(record.name());
         }
         List<String> active = state.topicsOf(record.name()).stream()
-                .filter(TopicImage::mirrored)
+                .filter(topic -> topic.mirrored() || stopping(state, topic))
                 .map(TopicImage::name)
                 .sorted()
                 .toList();
@@ -295,6 +295,11 @@ public final class ClusterRules {
         }
         if (!state.mirrors().containsKey(record.mirror())) {
             return unknownMirror(record.mirror());
+        }
+        if (stopping(state, topic)) {
+            return Refusal.of(
+                    MirrorError.INVALID_CLUSTER_MIRROR_STATE,
+                    "Topic '" + topic.name() + "' is still being stopped. Retry when all its partitions are STOPPED.");
         }
         boolean here = record.mirror().equals(topic.mirror());
         if (!here && topic.mirrored()) {
@@ -352,6 +357,11 @@ public final class ClusterRules {
             }
         }
         return null;
+    }
+
+    /** The log of a single node may date from before releases were recorded. Its handlers make this check, on an image that is always current. */
+    private static boolean stopping(ClusterState state, TopicImage topic) {
+        return !state.brokers().singleNode() && topic.stopping();
     }
 
     private static Refusal unknownTopic(Uuid id) {

@@ -11,7 +11,9 @@ import org.apache.kafka.common.Uuid;
 
 /** A whole {@link ClusterState} as bytes: {@code int16 version | fields}; sorted, so that equal states give equal bytes. */
 public final class ClusterSnapshot {
-    private static final short VERSION = 8;
+    private static final short VERSION = 9;
+    /** Has no {@link Mirroring}. It is still written while a cluster has nodes that cannot read a later one. */
+    private static final short VERSION_8 = 8;
     /** Has no brokers and no assignments. */
     private static final short VERSION_7 = 7;
     /** Without the security state as well. */
@@ -32,8 +34,9 @@ public final class ClusterSnapshot {
 
     public static byte[] encode(ClusterState state) {
         ByteWriter out = new ByteWriter();
-        out.int16(VERSION).int64(state.index()).string(state.clusterId()).int64(state.nextProducerId());
-        out.list(sorted(state.topics()), e -> write(out, e.getValue()));
+        short version = state.brokers().singleNode() || state.brokers().mirrorsReplicate() ? VERSION : VERSION_8;
+        out.int16(version).int64(state.index()).string(state.clusterId()).int64(state.nextProducerId());
+        out.list(sorted(state.topics()), e -> write(out, e.getValue(), version));
         out.list(sorted(state.mirrors()), e -> out.string(e.getValue().name())
                 .string(e.getValue().sourceClusterId())
                 .strings(e.getValue().configs()));
@@ -91,7 +94,7 @@ public final class ClusterSnapshot {
                     groupConfigs,
                     subscriptions,
                     version >= VERSION_7 ? SecurityCodec.readState(in) : SecurityState.EMPTY,
-                    version >= VERSION ? ReplicationCodec.readBrokers(in) : Brokers.NONE,
+                    version >= VERSION_8 ? ReplicationCodec.readBrokers(in) : Brokers.NONE,
                     nextProducerId,
                     producerIdsPassed,
                     retired);
@@ -104,13 +107,18 @@ public final class ClusterSnapshot {
         return map.entrySet().stream().sorted(Entry.comparingByKey()).toList();
     }
 
-    private static void write(ByteWriter out, TopicImage topic) {
+    private static void write(ByteWriter out, TopicImage topic, short version) {
         out.string(topic.name()).uuid(topic.id()).int64(topic.incarnation());
         out.list(topic.leaderEpochs(), out::int32).strings(topic.configs());
         out.string(topic.mirror()).int8(ClusterRecordCodec.desiredValue(topic.desired()));
         out.uuid(topic.sourceTopicId()).int64(topic.desiredIndex());
         ClusterRecordCodec.write(out, topic.permits());
-        out.list(topic.partitionImages(), partition -> ReplicationCodec.write(out, partition));
+        out.list(topic.partitionImages(), partition -> {
+            ReplicationCodec.write(out, partition);
+            if (version >= VERSION) {
+                ReplicationCodec.write(out, partition.mirroring());
+            }
+        });
     }
 
     private static TopicImage readTopic(ByteReader in, short version) {
@@ -125,6 +133,11 @@ public final class ClusterSnapshot {
                 in.uuid(),
                 in.int64(),
                 ClusterRecordCodec.readPermits(in));
-        return version >= VERSION ? topic.withPartitions(in.list(() -> ReplicationCodec.readPartition(in))) : topic;
+        if (version < VERSION_8) {
+            return topic;
+        }
+        Mirroring initial = topic.partition(0).mirroring();
+        return topic.withPartitions(in.list(() -> ReplicationCodec.readPartition(in)
+                .with(version >= VERSION ? ReplicationCodec.readMirroring(in) : initial)));
     }
 }

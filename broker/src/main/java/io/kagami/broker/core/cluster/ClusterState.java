@@ -306,14 +306,17 @@ public final class ClusterState implements ClusterImage {
                         r.mirror() == null ? Uuid.ZERO_UUID : r.sourceTopicId(),
                         r.mirror() == null ? 0 : index,
                         Set.of(),
-                        TopicImage.created(aboveThoseBefore(r), r.replicas())));
+                        created(aboveThoseBefore(r), r.replicas(), r.mirror() != null)));
                 assign(change -> change.settle(topic(r.id())));
             } else if (record instanceof TopicDeleted r) {
                 retire(topic(r.id()));
                 delete(topic(r.id()));
             } else if (record instanceof TopicGrown r) {
                 List<PartitionImage> partitions = new ArrayList<>(topic(r.id()).partitionImages());
-                partitions.addAll(TopicImage.created(r.addedLeaderEpochs(), r.replicas()));
+                partitions.addAll(created(
+                        r.addedLeaderEpochs(),
+                        r.replicas(),
+                        r.byMirror() && topic(r.id()).mirror() != null));
                 put(topic(r.id()).withPartitions(partitions));
                 assign(change -> change.settle(topic(r.id())));
             } else if (record instanceof TopicConfigChanged r) {
@@ -372,6 +375,13 @@ public final class ClusterState implements ClusterImage {
             } else {
                 throw new AssertionError(record);
             }
+        }
+
+        private List<PartitionImage> created(
+                List<Integer> leaderEpochs, List<List<Integer>> replicas, boolean mirrored) {
+            return TopicImage.created(leaderEpochs, replicas).stream()
+                    .map(partition -> mirrored ? MirroringRules.created(partition, brokers, index) : partition)
+                    .toList();
         }
 
         private void assign(Consumer<Assignments> event) {
@@ -459,13 +469,17 @@ public final class ClusterState implements ClusterImage {
         }
 
         private void adopt(TopicImage topic, TopicAdopted record) {
-            put(withMirror(topic, record.mirror(), Desired.MIRRORING, record.sourceTopicId(), index, record.permits()));
+            put(withMirror(topic, record.mirror(), Desired.MIRRORING, record.sourceTopicId(), index, record.permits())
+                    .mapPartitions(MirroringRules::started));
         }
 
         private void deleteMirror(String name) {
             for (TopicImage topic : topics.values()) {
                 if (name.equals(topic.mirror())) {
-                    put(withMirror(topic, null, null, Uuid.ZERO_UUID, 0, Set.of()));
+                    put(withMirror(topic, null, null, Uuid.ZERO_UUID, 0, Set.of())
+                            .mapPartitions(partition -> partition.with(partition
+                                    .mirroring()
+                                    .released(partition.mirroring().releasedAtMs()))));
                 }
             }
             Map<String, MirrorSpec> changed = new HashMap<>(mirrors);

@@ -33,6 +33,9 @@ public final class OwnTopics {
         }
     }
 
+    public static final String MIRROR_STATE = "__mirror_state";
+    public static final String MIRROR_LEDGER = "__mirror_ledger";
+
     private static final String METADATA = "__cluster_metadata";
     private static final String MIRROR_PREFIX = "__mirror_";
 

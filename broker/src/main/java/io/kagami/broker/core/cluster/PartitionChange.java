@@ -35,6 +35,7 @@ final class PartitionChange {
     private List<Integer> elr;
     private List<Integer> lastKnownElr;
     private List<Integer> offline;
+    private Mirroring mirroring;
     private int leader;
     private boolean elected;
     private boolean bumped;
@@ -53,6 +54,7 @@ final class PartitionChange {
         this.lastKnownElr = before.lastKnownElr();
         this.offline = before.offline();
         this.logEnds = new HashMap<>(before.logEnds());
+        this.mirroring = before.mirroring();
         this.leader = before.leader();
         this.uncleanAllowed = policy.uncleanElection();
     }
@@ -118,8 +120,12 @@ final class PartitionChange {
     }
 
     /** {@link ReplicationRules#checkReassignment} has accepted the target. An empty one cancels the reassignment. */
-    void reassign(List<Integer> wanted) {
+    void reassign(List<Integer> wanted, long index) {
         List<Integer> target = wanted.isEmpty() ? minus(replicas, adding) : wanted;
+        if (brokers.mirrorsReplicate()) {
+            // A broker that was down may have kept a log from an earlier assignment, and has missed its truncations.
+            mirroring = mirroring.truncate(minus(target, replicas), Truncation.restartAt(0), index);
+        }
         // Replicas of a superseded reassignment may hold the only copy, so they stay until the new one completes.
         adding = plus(adding, minus(target, replicas));
         removing = minus(replicas, target);
@@ -130,7 +136,8 @@ final class PartitionChange {
         if (replicas.isEmpty()) {
             return brokers.all().isEmpty()
                     ? before
-                    : PartitionImage.created(List.of(brokers.all().get(0).id()), before.leaderEpoch());
+                    : PartitionImage.created(List.of(brokers.all().get(0).id()), before.leaderEpoch())
+                            .with(mirroring);
         }
         boolean standalone = brokers.singleNode() && replicas.size() == 1 && leader != NO_LEADER;
         if (!standalone) {
@@ -162,7 +169,8 @@ final class PartitionChange {
                 elr,
                 lastKnownElr,
                 offline,
-                logEnds);
+                logEnds,
+                mirroring);
     }
 
     /** A cancellation need not wait for every original replica, but must not drop a copy that counts towards the minimum ISR. */
@@ -185,6 +193,7 @@ final class PartitionChange {
         lastKnownElr = minus(lastKnownElr, dropped);
         offline = minus(offline, dropped);
         dropped.forEach(logEnds::remove);
+        mirroring = mirroring.without(dropped);
         bumped |= !dropped.isEmpty();
     }
 
@@ -236,6 +245,7 @@ final class PartitionChange {
     private void lead(int broker) {
         leader = broker;
         elected = true;
+        mirroring = mirroring.withPointDue(mirroring.readOnly() && replicas.size() > 1);
         logEnds.clear();
     }
 

@@ -27,7 +27,8 @@ public record PartitionImage(
         List<Integer> elr,
         List<Integer> lastKnownElr,
         List<Integer> offline,
-        Map<Integer, LogEnd> logEnds) {
+        Map<Integer, LogEnd> logEnds,
+        Mirroring mirroring) {
     public static final int NO_LEADER = -1;
 
     /** The epoch of a log's last batch, and its end offset. */
@@ -60,7 +61,8 @@ public record PartitionImage(
                 List.of(),
                 List.of(),
                 List.of(),
-                Map.of());
+                Map.of(),
+                Mirroring.NONE);
     }
 
     /** An unassigned partition belongs to the only node there is. */
@@ -104,6 +106,24 @@ public record PartitionImage(
                 elr,
                 lastKnownElr,
                 offline,
-                logEnds);
+                logEnds,
+                mirroring);
+    }
+
+    PartitionImage with(Mirroring changed) {
+        return new PartitionImage(
+                replicas,
+                adding,
+                removing,
+                leader,
+                leaderEpoch,
+                electedEpoch,
+                partitionEpoch,
+                isr,
+                elr,
+                lastKnownElr,
+                offline,
+                logEnds,
+                changed);
     }
 }

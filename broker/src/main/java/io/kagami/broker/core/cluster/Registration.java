@@ -23,8 +23,11 @@ public record Registration(
         int minIsr,
         boolean uncleanElection,
         int version) {
-    /** The metadata version of this release. Version 1 had neither registrations nor assignments. */
-    public static final int VERSION = 2;
+    /** The metadata version of this release. */
+    public static final int VERSION = 3;
+
+    /** The first version with registrations and assignments. Its mirrors need a cluster of one node. */
+    static final int VERSION_2 = 2;
 
     public record Endpoint(String host, int port) {}
 

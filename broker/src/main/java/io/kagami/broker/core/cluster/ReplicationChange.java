@@ -59,4 +59,22 @@ public sealed interface ReplicationChange extends ClusterRecord {
 
     /** @param target empty to cancel the current reassignment */
     record Reassignment(PartitionId id, List<Integer> target) {}
+
+    /** Proposed by the leader of mirror partitions. */
+    record LogsTruncated(int broker, long brokerEpoch, List<TruncationPoint> points) implements OfBroker {}
+
+    /** @param includesLeader false for the point that is {@link Mirroring#pointDue due} at the leader's log end */
+    record TruncationPoint(PartitionId id, int leaderEpoch, Truncation truncation, boolean includesLeader) {}
+
+    /** The broker has made these pending truncations durable. */
+    record TruncationsApplied(int broker, long brokerEpoch, List<AppliedTruncation> applied) implements OfBroker {}
+
+    /** @param index as in {@link Mirroring.Pending} */
+    record AppliedTruncation(PartitionId id, long index) {}
+
+    /** The leaders have finished the stop of these mirror partitions, which become writable. */
+    record MirrorsReleased(List<Release> releases) implements ReplicationChange {}
+
+    /** @param tenure the {@link PartitionImage#electedEpoch} of the leader */
+    record Release(PartitionId id, int tenure, long stopId, long atMs) {}
 }

@@ -2,6 +2,7 @@ package io.kagami.broker.core.cluster;
 
 import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
 import io.kagami.broker.core.cluster.Registration.Endpoint;
+import io.kagami.broker.core.cluster.ReplicationChange.AppliedTruncation;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
@@ -12,10 +13,15 @@ import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
 import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
 import io.kagami.broker.core.cluster.ReplicationChange.LogEndReport;
 import io.kagami.broker.core.cluster.ReplicationChange.LogEndsReported;
+import io.kagami.broker.core.cluster.ReplicationChange.LogsTruncated;
+import io.kagami.broker.core.cluster.ReplicationChange.MirrorsReleased;
 import io.kagami.broker.core.cluster.ReplicationChange.OfBroker;
 import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
 import io.kagami.broker.core.cluster.ReplicationChange.Reassignment;
+import io.kagami.broker.core.cluster.ReplicationChange.Release;
 import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
+import io.kagami.broker.core.cluster.ReplicationChange.TruncationPoint;
+import io.kagami.broker.core.cluster.ReplicationChange.TruncationsApplied;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +43,10 @@ final class ReplicationCodec {
             ReplicasFailed.class,
             LogEndsReported.class,
             LeadersElected.class,
-            PartitionsReassigned.class);
+            PartitionsReassigned.class,
+            LogsTruncated.class,
+            TruncationsApplied.class,
+            MirrorsReleased.class);
 
     private ReplicationCodec() {}
 
@@ -75,6 +84,16 @@ final class ReplicationCodec {
             out.int8(r.unclean() ? 1 : 0).list(r.partitions(), id -> write(out, id));
         } else if (record instanceof PartitionsReassigned r) {
             out.list(r.reassignments(), each -> write(out, each.id()).list(each.target(), out::int32));
+        } else if (record instanceof LogsTruncated r) {
+            out.list(r.points(), each -> write(write(out, each.id()).int32(each.leaderEpoch()), each.truncation())
+                    .int8(each.includesLeader() ? 1 : 0));
+        } else if (record instanceof TruncationsApplied r) {
+            out.list(r.applied(), each -> write(out, each.id()).int64(each.index()));
+        } else if (record instanceof MirrorsReleased r) {
+            out.list(r.releases(), each -> write(out, each.id())
+                    .int32(each.tenure())
+                    .int64(each.stopId())
+                    .int64(each.atMs()));
         }
     }
 
@@ -98,6 +117,15 @@ final class ReplicationCodec {
                         in.list(() -> new LogEndReport(readId(in), in.int32(), new LogEnd(in.int32(), in.int64()))));
             case 7 -> new LeadersElected(in.int8() != 0, in.list(() -> readId(in)));
             case 8 -> new PartitionsReassigned(in.list(() -> new Reassignment(readId(in), in.list(in::int32))));
+            case 9 ->
+                new LogsTruncated(
+                        in.int32(),
+                        in.int64(),
+                        in.list(() -> new TruncationPoint(readId(in), in.int32(), readTruncation(in), in.int8() != 0)));
+            case 10 ->
+                new TruncationsApplied(
+                        in.int32(), in.int64(), in.list(() -> new AppliedTruncation(readId(in), in.int64())));
+            case 11 -> new MirrorsReleased(in.list(() -> new Release(readId(in), in.int32(), in.int64(), in.int64())));
             default -> throw new IllegalArgumentException("type " + type + " is not a replication record");
         };
     }
@@ -144,7 +172,33 @@ final class ReplicationCodec {
                 in.list(in::int32),
                 in.list(in::int32),
                 in.list(in::int32),
-                readMap(in, in::int32, () -> new LogEnd(in.int32(), in.int64())));
+                readMap(in, in::int32, () -> new LogEnd(in.int32(), in.int64())),
+                Mirroring.NONE);
+    }
+
+    static void write(ByteWriter out, Mirroring mirroring) {
+        out.int8(mirroring.readOnly() ? 1 : 0)
+                .int8(mirroring.pointDue() ? 1 : 0)
+                .int64(mirroring.releasedAtMs());
+        writeMap(out, mirroring.pending(), (id, pending) -> write(out.int32(id), pending.truncation())
+                .int64(pending.index()));
+    }
+
+    static Mirroring readMirroring(ByteReader in) {
+        Mirroring read = new Mirroring(
+                in.int8() != 0,
+                in.int8() != 0,
+                in.int64(),
+                readMap(in, in::int32, () -> new Mirroring.Pending(readTruncation(in), in.int64())));
+        return read.equals(Mirroring.NONE) ? Mirroring.NONE : read;
+    }
+
+    private static ByteWriter write(ByteWriter out, Truncation truncation) {
+        return out.int64(truncation.offset()).int32(truncation.lastEpoch());
+    }
+
+    private static Truncation readTruncation(ByteReader in) {
+        return new Truncation(in.int64(), in.int32());
     }
 
     private static ByteWriter write(ByteWriter out, Registration node) {

@@ -32,11 +32,11 @@ public final class ReplicationRules {
     private static Optional<Refusal> checkRegistration(ClusterImage image, Registration node) {
         Brokers brokers = image.brokers();
         Optional<BrokerImage> known = brokers.node(node.id());
-        if (node.version() < Registration.VERSION) {
+        if (node.version() < brokers.metadataVersion()) {
             return refuse(
                     Errors.UNSUPPORTED_VERSION,
                     "Node " + node.id() + " supports metadata version " + node.version() + ", but the cluster uses "
-                            + Registration.VERSION + ". Upgrade the node.");
+                            + brokers.metadataVersion() + ". Upgrade the node.");
         }
         boolean sameDirectory =
                 known.isPresent() && known.get().registration().directoryId().equals(node.directoryId());
@@ -47,12 +47,15 @@ public final class ReplicationRules {
                     "Another running node has node.id " + node.id()
                             + ". Give this node an unused node.id, or stop the other one.");
         }
-        if (known.isEmpty() && !brokers.nodes().isEmpty() && !image.mirrors().isEmpty()) {
+        if (known.isEmpty()
+                && !brokers.nodes().isEmpty()
+                && !image.mirrors().isEmpty()
+                && !brokers.mirrorsReplicate()) {
             return refuse(
                     Errors.INVALID_REGISTRATION,
                     "Node " + node.id() + " cannot join, because the cluster has the mirrors "
                             + new TreeSet<>(image.mirrors().keySet())
-                            + " and mirrors need a cluster of one node. Stop and delete them first.");
+                            + " and its node runs an older release. Upgrade that node first.");
         }
         if (!node.broker()
                 && (brokers.nodes().isEmpty()
@@ -119,10 +122,13 @@ public final class ReplicationRules {
         if (!reassignment.target().isEmpty()) {
             String topic =
                     image.topic(reassignment.id().topicId()).orElseThrow().name();
-            return OwnTopics.reserved(topic) && !reassignment.target().equals(partition.replicas())
+            return OwnTopics.reserved(topic)
+                            && !image.brokers().mirrorsReplicate()
+                            && !reassignment.target().equals(partition.replicas())
                     ? refuse(
                             Errors.INVALID_TOPIC_EXCEPTION,
-                            "Topic '" + topic + "' holds the state of mirrors, which stays on its node.")
+                            "Topic '" + topic
+                                    + "' holds the state of mirrors, and cannot move until all nodes are upgraded.")
                     : checkReplicas(image, reassignment.target());
         }
         return partition.reassigning()
@@ -130,14 +136,12 @@ public final class ReplicationRules {
                 : refuse(Errors.NO_REASSIGNMENT_IN_PROGRESS, Errors.NO_REASSIGNMENT_IN_PROGRESS.message());
     }
 
-    /** Mirrors keep their state in local logs, so they cannot run on several nodes. */
     static Optional<Refusal> checkMirrorsPossible(ClusterImage image) {
-        return image.brokers().singleNode()
+        return image.brokers().singleNode() || image.brokers().mirrorsReplicate()
                 ? Optional.empty()
                 : refuse(
-                        Errors.INVALID_REQUEST,
-                        "Mirrors need a cluster of one node, and this cluster has "
-                                + image.brokers().nodes().size() + ". Create the mirror on a single node.");
+                        Errors.UNSUPPORTED_VERSION,
+                        "Some nodes run an older release, which cannot run mirrors in a cluster. Upgrade all nodes first.");
     }
 
     private static Optional<Refusal> refuse(Errors error, String message) {

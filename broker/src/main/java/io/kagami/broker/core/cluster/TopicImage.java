@@ -6,6 +6,7 @@ import java.util.AbstractList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 
@@ -37,7 +38,7 @@ public record TopicImage(
         partitionImages = List.copyOf(partitionImages);
     }
 
-    /** A topic whose partitions are not assigned yet. */
+    /** A topic whose partitions are not assigned yet. Those of a mirror topic are read-only. */
     public TopicImage(
             String name,
             Uuid id,
@@ -59,7 +60,9 @@ public record TopicImage(
                 sourceTopicId,
                 desiredIndex,
                 permits,
-                created(leaderEpochs, List.of()));
+                created(leaderEpochs, List.of()).stream()
+                        .map(partition -> mirror == null ? partition : MirroringRules.started(partition))
+                        .toList());
     }
 
     /** @param replicas of each partition, or empty to leave them unassigned */
@@ -96,6 +99,17 @@ public record TopicImage(
     TopicImage withPartitions(List<PartitionImage> changed) {
         return new TopicImage(
                 name, id, incarnation, configs, mirror, desired, sourceTopicId, desiredIndex, permits, changed);
+    }
+
+    TopicImage mapPartitions(UnaryOperator<PartitionImage> change) {
+        return withPartitions(partitionImages.stream().map(change).toList());
+    }
+
+    /** Whether a stop is recorded, and some partition is not writable yet. */
+    public boolean stopping() {
+        return desired == Desired.STOPPED
+                && partitionImages.stream()
+                        .anyMatch(partition -> partition.mirroring().readOnly());
     }
 
     /** Read-only for clients: in a mirror and not desired STOPPED. */

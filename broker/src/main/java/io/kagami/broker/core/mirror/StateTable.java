@@ -109,13 +109,6 @@ public final class StateTable {
             return accepted;
         }
 
-        /** Of a partition that is not there yet, so that nobody leads it; whatever is stored. */
-        public void replace(StoreKey.OfState key, PartitionState next) {
-            StoredState stored = stored(key);
-            int epoch = stored == null ? 0 : stored.state().stateEpoch();
-            changed.put(key, new StoredState(StoreRecords.fit(next, Math.addExact(epoch, 1)), 0));
-        }
-
         private StoredState stored(StoreKey.OfState key) {
             return (StoredState) (changed.containsKey(key) ? changed.get(key) : states.get(key));
         }
@@ -147,6 +140,13 @@ public final class StateTable {
         /** The last one counts. */
         public void put(StoreKey.OfSynced key, long offset) {
             changed.put(key, offset);
+        }
+
+        /** Keeps a value that this batch has written. */
+        public void forgetUnlessReplaced(StoreKey key) {
+            if (!changed.containsKey(key)) {
+                forget(key);
+            }
         }
 
         public void forget(StoreKey key) {

@@ -2,15 +2,21 @@ package io.kagami.broker.core.replication;
 
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.Mirroring;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
 import io.kagami.broker.core.cluster.ReplicationChange;
+import io.kagami.broker.core.cluster.ReplicationChange.AppliedTruncation;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
 import io.kagami.broker.core.cluster.ReplicationChange.Failure;
 import io.kagami.broker.core.cluster.ReplicationChange.LogEndReport;
 import io.kagami.broker.core.cluster.ReplicationChange.LogEndsReported;
+import io.kagami.broker.core.cluster.ReplicationChange.LogsTruncated;
 import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
+import io.kagami.broker.core.cluster.ReplicationChange.TruncationPoint;
+import io.kagami.broker.core.cluster.ReplicationChange.TruncationsApplied;
+import io.kagami.log.LogView;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
@@ -25,8 +31,37 @@ public final class BrokerReports {
      *
      * @param end null if the log is offline
      * @param unreported damage that was found when the log was opened; null if there is none
+     * @param truncatedIndex of the last {@link Mirroring.Pending pending} truncation that is durable
+     * @param point the log end as a truncation, if the replica leads and has seen that it is due; else null
      */
-    public record LocalReplica(PartitionId id, LogEnd end, Failure unreported) {}
+    public record LocalReplica(
+            PartitionId id, LogEnd end, Failure unreported, long truncatedIndex, TruncationPoint point) {
+        public static LocalReplica offline(PartitionId id) {
+            return new LocalReplica(id, null, null, -1, null);
+        }
+
+        /** @param followed the partition as the replica knew it before the view was taken */
+        public static LocalReplica of(
+                PartitionId id,
+                int self,
+                PartitionImage followed,
+                LogView log,
+                Failure unreported,
+                long truncatedIndex) {
+            boolean due = followed.leader() == self
+                    && followed.mirroring().pointDue()
+                    && !followed.mirroring().pending().containsKey(self);
+            return new LocalReplica(
+                    id,
+                    new LogEnd(log.lastEpoch(), log.endOffset()),
+                    unreported,
+                    truncatedIndex,
+                    due
+                            ? new TruncationPoint(
+                                    id, followed.leaderEpoch(), Truncations.at(log, log.endOffset()), false)
+                            : null);
+        }
+    }
 
     private BrokerReports() {}
 
@@ -35,14 +70,23 @@ public final class BrokerReports {
             ClusterImage image, BrokerImage self, Collection<LocalReplica> replicas) {
         Map<Failure, List<PartitionId>> failures = new EnumMap<>(Failure.class);
         List<LogEndReport> ends = new ArrayList<>();
+        List<AppliedTruncation> truncated = new ArrayList<>();
+        List<TruncationPoint> points = new ArrayList<>();
         for (LocalReplica replica : replicas) {
             PartitionImage partition = image.partition(replica.id()).orElse(null);
             if (partition == null || !partition.replicas().contains(self.id())) {
                 continue;
             }
             Failure failure = failure(replica, partition.offline().contains(self.id()));
+            Mirroring.Pending pending = partition.mirroring().pending().get(self.id());
             if (failure != null) {
                 failures.computeIfAbsent(failure, any -> new ArrayList<>()).add(replica.id());
+            } else if (pending != null) {
+                if (pending.index() == replica.truncatedIndex()) {
+                    truncated.add(new AppliedTruncation(replica.id(), pending.index()));
+                }
+            } else if (replica.point() != null) {
+                points.add(replica.point());
             } else if (replica.end() != null
                     && partition.awaitsLogEnds()
                     && partition.lastKnownElr().contains(self.id())
@@ -55,8 +99,14 @@ public final class BrokerReports {
                     failures.entrySet().iterator().next();
             return Optional.of(new ReplicasFailed(self.id(), self.epoch(), first.getKey(), limited(first.getValue())));
         }
+        if (!truncated.isEmpty()) {
+            return Optional.of(new TruncationsApplied(self.id(), self.epoch(), limited(truncated)));
+        }
         if (self.fenced()) {
             return Optional.of(new BrokerUnfenced(self.id(), self.epoch()));
+        }
+        if (!points.isEmpty()) {
+            return Optional.of(new LogsTruncated(self.id(), self.epoch(), limited(points)));
         }
         return ends.isEmpty()
                 ? Optional.empty()

@@ -5,6 +5,7 @@ import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -82,6 +83,7 @@ public final class ReplicaState {
     public void replaced(long startOffset, long endOffset, long logLastStable) {
         log = new CommittedPrefix(
                 log.watermarks().within(startOffset, endOffset, logLastStable), endOffset, logLastStable);
+        electedAtOffset = Math.min(electedAtOffset, endOffset);
     }
 
     /** On a follower whose log is known to match the leader's. */
@@ -110,6 +112,16 @@ public final class ReplicaState {
             }
         }
         log.advanceTo(lowest);
+    }
+
+    /** On the leader: the followers that have not fetched at its log end in this leader epoch. */
+    public List<Integer> apart(boolean inSyncOnly) {
+        return followers.entrySet().stream()
+                .filter(follower -> follower.getValue().endOffset() != log.endOffset())
+                .map(Map.Entry::getKey)
+                .filter(replica -> !inSyncOnly || image.isr().contains(replica))
+                .sorted()
+                .toList();
     }
 
     /** The lowest log start offset among the followers on active brokers; Long.MAX_VALUE if there are none. */

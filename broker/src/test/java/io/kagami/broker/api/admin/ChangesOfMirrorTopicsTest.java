@@ -9,10 +9,9 @@ import io.kagami.broker.api.coordinators.GroupApis;
 import io.kagami.broker.api.coordinators.GroupOptions;
 import io.kagami.broker.api.produce.ProduceHandler;
 import io.kagami.broker.cluster.RaftCluster;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.cluster.Releases;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.net.Session;
-import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.log.FileLogDirectory;
@@ -38,8 +37,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
@@ -201,17 +198,6 @@ class ChangesOfMirrorTopicsTest {
                 cluster,
                 new MetadataOptions(listener -> new HostPort("here", 9092), false, 1, (short) 1, Map.of()),
                 (topic, partition) -> true,
-                new MirroredTopics() {
-                    @Override
-                    public boolean stopping(TopicImage topic) {
-                        return partitions.stopping(topic);
-                    }
-
-                    @Override
-                    public CompletionStage<Void> beforeGrowth(TopicImage topic, int count) {
-                        return CompletableFuture.completedFuture(null);
-                    }
-                },
                 Admissions.in(directory)));
         handlers.put(ApiTable.PRODUCE, new ProduceHandler(partitions, groups.transactions(), 1 << 20, clock));
         handlers.put(new DeleteRecordsRequestData().apiKey(), new DeleteRecordsHandler(partitions));
@@ -298,12 +284,7 @@ class ChangesOfMirrorTopicsTest {
                 .toCompletableFuture()
                 .join();
         if (phase == Phase.STOPPED) {
-            partitions
-                    .get(name, 0)
-                    .orElseThrow()
-                    .mode(Mode.WRITABLE)
-                    .toCompletableFuture()
-                    .join();
+            Releases.of(cluster, name);
         }
         return name;
     }

@@ -97,7 +97,6 @@ class LiveConfigsTest {
                                 wanted.containsKey("bad") ? Optional.of("not these: " + together) : Optional.empty(),
                         Map.of()),
                 (topic, partition) -> true,
-                MirroredTopicsStub.NONE,
                 Admissions.in(directory));
     }
 

@@ -106,7 +106,6 @@ class MetadataApisTest {
                         (wanted, together) -> Optional.empty(),
                         Map.of(OffsetsTopic.NAME, new OffsetsTopic(7, 16 << 20).asMade())),
                 (topic, partition) -> !offline.contains(topic + partition),
-                MirroredTopicsStub.NONE,
                 Admissions.in(directory));
     }
 

@@ -85,7 +85,6 @@ class ReplicaApisTest {
                 cluster,
                 new MetadataOptions(name -> new HostPort("host-1", 9092), true, 2, (short) 3, Map.of()),
                 (topic, partition) -> true,
-                MirroredTopicsStub.NONE,
                 Admissions.in(directory));
         for (int id = 1; id <= 3; id++) {
             Map<String, Registration.Endpoint> endpoints = new HashMap<>();

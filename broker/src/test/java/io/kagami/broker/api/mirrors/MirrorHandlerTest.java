@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.broker.api.Admissions;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.cluster.Releases;
 import io.kagami.broker.net.Session;
 import io.kagami.mirror.MirrorConfig;
 import io.kagami.mirror.MirrorEngine;
@@ -57,7 +58,6 @@ class MirrorHandlerTest {
 
     private RaftCluster cluster;
     private Map<Short, Handler> handlers;
-    private boolean stopped;
 
     /** Answers every command with success, and knows no mirror. */
     private static final class AgreeableEngine implements MirrorEngine {
@@ -121,8 +121,7 @@ class MirrorHandlerTest {
     @BeforeEach
     void start() {
         cluster = RaftCluster.start(directory, 1, null, InstantSource.system(), failure -> {});
-        handlers = new MirrorHandler(cluster, new AgreeableEngine(), Admissions.in(directory), topic -> stopped)
-                .handlers();
+        handlers = new MirrorHandler(cluster, new AgreeableEngine(), Admissions.in(directory)).handlers();
     }
 
     @AfterEach
@@ -184,7 +183,7 @@ class MirrorHandlerTest {
                 .join();
         // wanted, but not reached
         assertThat(delete("m").errorCode()).isEqualTo(MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code());
-        stopped = true;
+        Releases.of(cluster, "t");
         assertThat(delete("m").errorCode()).isZero();
         assertThat(delete("m").errorCode()).isEqualTo(MirrorError.UNKNOWN_CLUSTER_MIRROR.code());
     }

@@ -1,0 +1,43 @@
+package io.kagami.broker.core.mirror;
+
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.mirror.core.LastPosition;
+import java.util.Objects;
+
+/** Which records of {@code __mirror_state} still belong to a topic. The others are ignored and deleted. */
+public final class StoredKeys {
+    private StoredKeys() {}
+
+    public static boolean isCurrent(ClusterImage image, StoreKey key) {
+        TopicImage topic = image.topic(key.topicId()).orElse(null);
+        if (topic == null || key.partition() >= topic.partitions()) {
+            return false;
+        }
+        if (key instanceof StoreKey.OfSynced of) {
+            return of.incarnation() == topic.incarnation() && of.mirror().equals(topic.mirror());
+        }
+        if (key instanceof StoreKey.OfCuts of) {
+            return of.incarnation() == topic.incarnation();
+        }
+        return !(key instanceof StoreKey.OfState of)
+                || (of.incarnation() == topic.incarnation() && of.mirror().equals(topic.mirror()));
+    }
+
+    /** A position that is older than the topic belongs to an earlier one with the same id. */
+    public static boolean isCurrent(ClusterImage image, StoreKey.OfPosition key, LastPosition position) {
+        return isCurrent(image, key)
+                && position.stopId() >= image.topic(key.topicId()).orElseThrow().incarnation();
+    }
+
+    /** Whether a topic was deleted or has left its mirror, so that records may have become obsolete. */
+    public static boolean anyEnded(ClusterImage before, ClusterImage after) {
+        return before.topics() != after.topics()
+                && before.topics().values().stream().anyMatch(was -> {
+                    TopicImage now = after.topics().get(was.name());
+                    return now == null
+                            || now.incarnation() != was.incarnation()
+                            || (was.mirror() != null && !Objects.equals(was.mirror(), now.mirror()));
+                });
+    }
+}

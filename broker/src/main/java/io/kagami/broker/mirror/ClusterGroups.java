@@ -1,0 +1,183 @@
+package io.kagami.broker.mirror;
+
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.CoordinatorGroups;
+import io.kagami.broker.coordinator.OffsetsTopic;
+import io.kagami.broker.coordinator.ShardUnavailable;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.mirror.ports.LocalPartitions;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.Causes;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The consumer groups of the whole cluster. A question about all groups needs every partition of {@code __consumer_offsets}. Thread-safe. */
+final class ClusterGroups implements LocalGroups {
+    /** {@link LocalGroups} for one partition of {@code __consumer_offsets}, on its leader. */
+    interface GroupCalls {
+        CompletionStage<Standing> standing(int shard, String group, List<At> partitions);
+
+        CompletionStage<Map<String, Standing>> standings(int shard, Set<String> topics);
+
+        CompletionStage<Set<At>> commit(int shard, String group, Map<At, Change> changes);
+
+        CompletionStage<Void> flush(int shard);
+
+        CompletionStage<List<Rewound>> rewind(int shard, At partition, long toOffset, int leaderEpoch);
+
+        CompletionStage<Map<String, Committed>> committed(int shard, At partition);
+    }
+
+    private final Cluster cluster;
+    private final CoordinatorGroups local;
+    private final LocalPartitions logs;
+    private final ShardRouter<GroupCalls> router;
+
+    ClusterGroups(Cluster cluster, NodeCalls calls, CoordinatorGroups local, LocalPartitions logs) {
+        this.cluster = cluster;
+        this.local = local;
+        this.logs = logs;
+        this.router = new ShardRouter<>(cluster, calls, OffsetsTopic.NAME, GroupCalls.class, new Served());
+    }
+
+    private boolean singleNode() {
+        return cluster.image().brokers().singleNode();
+    }
+
+    private <T> CompletionStage<T> onShardOf(String group, BiFunction<GroupCalls, Integer, CompletionStage<T>> work) {
+        int shard = OffsetsTopic.partitionOf(group, router.shards());
+        return router.call(shard, calls -> work.apply(calls, shard));
+    }
+
+    private <T> CompletionStage<List<T>> onEveryShard(BiFunction<GroupCalls, Integer, CompletionStage<T>> work) {
+        List<CompletableFuture<T>> parts = IntStream.range(0, router.shards())
+                .mapToObj(shard -> router.call(shard, calls -> work.apply(calls, shard)))
+                .toList();
+        return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> parts.stream().map(CompletableFuture::join).toList());
+    }
+
+    private static <T> Map<String, T> merge(List<Map<String, T>> parts) {
+        Map<String, T> all = new TreeMap<>();
+        parts.forEach(all::putAll);
+        return all;
+    }
+
+    @Override
+    public CompletionStage<Standing> standing(String group, Collection<At> partitions) {
+        if (singleNode()) {
+            return local.standing(group, partitions);
+        }
+        return router.shards() == 0
+                ? CompletableFuture.completedFuture(Standing.NONE)
+                : onShardOf(group, (calls, shard) -> calls.standing(shard, group, List.copyOf(partitions)));
+    }
+
+    @Override
+    public CompletionStage<Map<String, Standing>> standings(Set<String> topics) {
+        return singleNode()
+                ? local.standings(topics)
+                : onEveryShard((calls, shard) -> calls.standings(shard, topics)).thenApply(ClusterGroups::merge);
+    }
+
+    @Override
+    public CompletionStage<Set<At>> commit(String group, Map<At, Change> changes) {
+        return singleNode()
+                ? local.commit(group, changes)
+                : local.ensureTopic()
+                        .thenCompose(exists -> onShardOf(group, (calls, shard) -> calls.commit(shard, group, changes)));
+    }
+
+    @Override
+    public CompletionStage<Void> flush() {
+        return singleNode() ? local.flush() : onEveryShard(GroupCalls::flush).thenApply(flushed -> null);
+    }
+
+    /** A group's coordinator sees the new leader epoch before any later call of this node, and then refuses the changes with an older one. */
+    @Override
+    public CompletionStage<Void> fenceCommits(MirrorPartition partition) {
+        if (singleNode()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return logs.position(partition)
+                .map(log -> logs.raiseLeaderEpoch(partition, Math.addExact(log.leaderEpoch(), 1))
+                        .<Void>thenApply(raised -> null))
+                .orElseGet(() -> CompletableFuture.failedFuture(
+                        new Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "this node no longer leads " + partition)));
+    }
+
+    @Override
+    public CompletionStage<List<Rewound>> rewind(String topic, int partition, long toOffset, int leaderEpoch) {
+        return singleNode()
+                ? local.rewind(topic, partition, toOffset, leaderEpoch)
+                : onEveryShard((calls, shard) -> calls.rewind(shard, new At(topic, partition), toOffset, leaderEpoch))
+                        .thenApply(lists -> lists.stream().flatMap(List::stream).toList());
+    }
+
+    @Override
+    public CompletionStage<Map<String, Committed>> committed(String topic, int partition) {
+        return singleNode()
+                ? local.committed(topic, partition)
+                : onEveryShard((calls, shard) -> calls.committed(shard, new At(topic, partition)))
+                        .thenApply(ClusterGroups::merge);
+    }
+
+    private final class Served implements GroupCalls {
+        private <T> CompletionStage<T> on(int shard, Function<CoordinatorGroups, CompletionStage<T>> work) {
+            return work.apply(local.onlyShard(shard))
+                    .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                            Causes.of(failure) instanceof ShardUnavailable e
+                                    ? new Refused(e.error().code(), e.getMessage())
+                                    : failure));
+        }
+
+        @Override
+        public CompletionStage<Standing> standing(int shard, String group, List<At> partitions) {
+            return on(shard, groups -> groups.standing(group, partitions));
+        }
+
+        @Override
+        public CompletionStage<Map<String, Standing>> standings(int shard, Set<String> topics) {
+            return on(shard, groups -> groups.standings(topics));
+        }
+
+        @Override
+        public CompletionStage<Set<At>> commit(int shard, String group, Map<At, Change> changes) {
+            return on(shard, groups -> groups.commit(group, changes, this::isCurrent));
+        }
+
+        private boolean isCurrent(At at, Change change) {
+            TopicImage topic = cluster.image().topics().get(at.topic());
+            return topic != null
+                    && at.partition() < topic.partitions()
+                    && topic.partition(at.partition()).leaderEpoch() <= change.partitionEpoch();
+        }
+
+        @Override
+        public CompletionStage<Void> flush(int shard) {
+            return on(shard, CoordinatorGroups::flush);
+        }
+
+        @Override
+        public CompletionStage<List<Rewound>> rewind(int shard, At partition, long toOffset, int leaderEpoch) {
+            return on(shard, groups -> groups.rewind(partition.topic(), partition.partition(), toOffset, leaderEpoch));
+        }
+
+        @Override
+        public CompletionStage<Map<String, Committed>> committed(int shard, At partition) {
+            return on(shard, groups -> groups.committed(partition.topic(), partition.partition()));
+        }
+    }
+}

@@ -1,0 +1,81 @@
+package io.kagami.broker.mirror;
+
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.mirror.ports.Leadership;
+import io.kagami.mirror.ports.MirrorPartition;
+import java.util.Optional;
+
+/** The roles according to the metadata. A mirror's coordinator is the leader of the partition of {@code __mirror_state} that its name hashes to. */
+record ClusterLeadership(Cluster cluster) implements Leadership {
+    /** No election yields it, so a single node's term ends when a second node joins. */
+    private static final int SINGLE_NODE_TERM = Integer.MAX_VALUE;
+
+    @Override
+    public int self() {
+        return cluster.nodeId();
+    }
+
+    @Override
+    public boolean singleNode() {
+        return cluster.image().brokers().singleNode();
+    }
+
+    private Optional<PartitionImage> image(MirrorPartition partition) {
+        return cluster.image().partition(new PartitionId(partition.topicId(), partition.partition()));
+    }
+
+    private int leaderOf(PartitionImage partition) {
+        return partition.ledBy(self()) ? self() : partition.leader();
+    }
+
+    private int tenureOf(PartitionImage partition) {
+        return partition.ledBy(self()) ? partition.electedEpoch() : NONE;
+    }
+
+    @Override
+    public int leader(MirrorPartition partition) {
+        return image(partition).map(this::leaderOf).orElse(NONE);
+    }
+
+    @Override
+    public int tenure(MirrorPartition partition) {
+        return image(partition).map(this::tenureOf).orElse(NONE);
+    }
+
+    @Override
+    public boolean settled(MirrorPartition partition) {
+        return image(partition)
+                .filter(image -> image.mirroring().settled(self()))
+                .isPresent();
+    }
+
+    @Override
+    public boolean released(MirrorPartition partition) {
+        return image(partition).filter(image -> !image.mirroring().readOnly()).isPresent();
+    }
+
+    private Optional<PartitionImage> shardOf(String mirror) {
+        return Optional.ofNullable(cluster.image().topics().get(OwnTopics.MIRROR_STATE))
+                .map(topic -> topic.partition(Math.floorMod(mirror.hashCode(), topic.partitions())));
+    }
+
+    @Override
+    public int coordinator(String mirror) {
+        return singleNode() ? self() : shardOf(mirror).map(this::leaderOf).orElse(NONE);
+    }
+
+    @Override
+    public int coordinatorTerm(String mirror) {
+        return singleNode()
+                ? SINGLE_NODE_TERM
+                : shardOf(mirror).map(this::tenureOf).orElse(NONE);
+    }
+
+    @Override
+    public String quorumProblem() {
+        return cluster.quorum().problem();
+    }
+}

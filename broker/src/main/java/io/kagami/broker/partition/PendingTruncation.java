@@ -1,0 +1,68 @@
+package io.kagami.broker.partition;
+
+import io.kagami.broker.core.cluster.Mirroring;
+import io.kagami.broker.core.cluster.Mirroring.Pending;
+import io.kagami.broker.core.cluster.Truncation;
+import io.kagami.broker.core.replication.Truncations;
+import io.kagami.log.LogView;
+import io.kagami.log.PartitionLog;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * One replica's progress with the truncation that the metadata has for it. Nothing is stored here: the log does not grow until the metadata
+ * has recorded the truncation as applied, so repeating it after a restart is harmless. Used on the partition's loop.
+ */
+final class PendingTruncation {
+    private final int self;
+    private final Runnable onDurable;
+    private long appliedIndex = -1;
+    private volatile long durableIndex = -1;
+    /** Completes when all truncations so far are on disk; null before the first. */
+    private CompletionStage<Void> flushing;
+
+    PendingTruncation(int self, Runnable onDurable) {
+        this.self = self;
+        this.onDurable = onDurable;
+    }
+
+    /** Returns whether the log has changed. */
+    static boolean apply(Truncation truncation, PartitionLog log) {
+        LogView before = log.view();
+        if (!truncation.restarts()) {
+            log.truncateTo(Truncations.offsetIn(before, truncation));
+            return log.view().endOffset() != before.endOffset();
+        }
+        boolean changes = before.sizeInBytes() > 0 || before.startOffset() != truncation.offset();
+        if (changes) {
+            log.restartAt(truncation.offset());
+        }
+        return changes;
+    }
+
+    Optional<Pending> due(Mirroring mirroring) {
+        return Optional.ofNullable(mirroring.pending().get(self)).filter(pending -> pending.index() != appliedIndex);
+    }
+
+    /** A failed flush takes the log offline, and the truncation is repeated when it is {@link #reopened}. */
+    void applied(Pending pending, CompletionStage<Void> flushed) {
+        appliedIndex = pending.index();
+        flushing = flushing == null ? flushed : flushing.thenCompose(earlier -> flushed);
+        flushing.thenRun(() -> {
+            durableIndex = pending.index();
+            onDurable.run();
+        });
+    }
+
+    /** Recovery may have brought back what was truncated. */
+    void reopened() {
+        appliedIndex = -1;
+        durableIndex = -1;
+        flushing = null;
+    }
+
+    /** Any thread. */
+    long durableIndex() {
+        return durableIndex;
+    }
+}

@@ -1,0 +1,133 @@
+package io.kagami.mirror.runtime;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.MirrorCoordinator;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.sync.ConfigSync;
+import io.kagami.mirror.sync.Syncs;
+import java.util.function.Function;
+
+/** This node's work as a mirror's coordinator, for one term. Its tasks and timers end with it. Used on the mirror's loop only. */
+final class Coordination {
+    private static final long LOAD_RETRY_MS = 500;
+
+    private final int term;
+    private final MirrorContext mirror;
+    private final Syncs syncs;
+    private final MirrorCoordinator coordinator;
+    private final OpenRequests requests = new OpenRequests();
+    private String loadFailure;
+    private boolean running;
+    private boolean closed;
+
+    Coordination(
+            int term,
+            MirrorContext shared,
+            SourceCluster source,
+            ConfigSync configs,
+            Function<MirrorContext, PartitionLeaders> routing) {
+        this.term = term;
+        this.mirror = shared.with(new TermExecutor(shared.executor()));
+        PartitionLeaders leaders = routing.apply(mirror);
+        this.syncs = new Syncs(mirror, source, leaders, configs);
+        this.coordinator = new MirrorCoordinator(mirror, source, leaders, syncs);
+    }
+
+    /** Starts when the offsets that earlier coordinators have synced are loaded. */
+    void begin() {
+        mirror.whenDone(
+                mirror.synced().load(mirror.name()),
+                loaded -> {
+                    running = true;
+                    coordinator.begin();
+                    syncs.begin();
+                },
+                failure -> {
+                    loadFailure = Texts.reason(failure);
+                    mirror.executor().after(LOAD_RETRY_MS, this::begin);
+                });
+    }
+
+    int term() {
+        return term;
+    }
+
+    boolean isRunning() {
+        return running;
+    }
+
+    String loadingText() {
+        return "Mirror states are still loading" + (loadFailure == null ? "" : " (" + loadFailure + ")")
+                + "; retry the request.";
+    }
+
+    Syncs syncs() {
+        return syncs;
+    }
+
+    MirrorCoordinator coordinator() {
+        return coordinator;
+    }
+
+    /** They fail when the term ends. */
+    OpenRequests requests() {
+        return requests;
+    }
+
+    void close() {
+        closed = true;
+        coordinator.close();
+        syncs.close();
+        requests.close();
+        mirror.meters().resigned();
+    }
+
+    private final class TermExecutor implements MirrorExecutor {
+        private final MirrorExecutor loop;
+
+        TermExecutor(MirrorExecutor loop) {
+            this.loop = loop;
+        }
+
+        private Runnable duringTerm(Runnable task) {
+            return () -> {
+                if (!closed) {
+                    task.run();
+                }
+            };
+        }
+
+        @Override
+        public void post(Runnable task) {
+            loop.post(duringTerm(task));
+        }
+
+        @Override
+        public Cancel after(long delayMs, Runnable task) {
+            return loop.after(delayMs, duringTerm(task));
+        }
+
+        @Override
+        public long nowMs() {
+            return loop.nowMs();
+        }
+
+        @Override
+        public long elapsedMs() {
+            return loop.elapsedMs();
+        }
+
+        @Override
+        public double jitter() {
+            return loop.jitter();
+        }
+
+        @Override
+        public boolean inLoop() {
+            return loop.inLoop();
+        }
+    }
+}

@@ -1,0 +1,206 @@
+package io.kagami.mirror.runtime;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.coordinator.MirrorCommands;
+import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.leader.MirrorLeader;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.status.FencedOffset;
+import io.kagami.mirror.status.MirrorPeer;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.status.StopReport;
+import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.SourceCheck;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Serves the calls to a mirror on this node, each as a task of its loop. Thread-safe. */
+final class LocalPeer implements MirrorPeer {
+    private final MirrorContext mirror;
+    private final MirrorLeader leader;
+    private final Supplier<Coordination> coordination;
+    private final OpenRequests requests = new OpenRequests();
+
+    /** @param coordination read on the loop; null unless this node is the coordinator */
+    LocalPeer(MirrorContext mirror, MirrorLeader leader, Supplier<Coordination> coordination) {
+        this.mirror = mirror;
+        this.leader = leader;
+        this.coordination = coordination;
+    }
+
+    private <T> CompletionStage<T> serve(Consumer<CompletableFuture<T>> work) {
+        CompletableFuture<T> response = new CompletableFuture<>();
+        requests.add(response);
+        mirror.executor().post(() -> {
+            try {
+                work.accept(response);
+            } catch (Refused e) {
+                response.completeExceptionally(e);
+            } catch (RuntimeException e) {
+                response.completeExceptionally(
+                        new Refused(Errors.UNKNOWN_SERVER_ERROR.code(), "the mirror engine failed: " + e));
+                throw e; // the loop logs it
+            }
+        });
+        return response;
+    }
+
+    private CompletionStage<Void> run(Runnable work) {
+        return serve(response -> {
+            work.run();
+            response.complete(null);
+        });
+    }
+
+    private <T> CompletionStage<T> coordinate(BiConsumer<Coordination, CompletableFuture<T>> work) {
+        return serve(response -> {
+            Coordination current = coordination.get();
+            if (current == null) {
+                throw new Refused(Errors.NOT_COORDINATOR.code(), "node " + self() + " is not the mirror's coordinator");
+            }
+            if (!current.isRunning()) {
+                throw new Refused(Errors.COORDINATOR_LOAD_IN_PROGRESS.code(), current.loadingText());
+            }
+            current.requests().add(response);
+            work.accept(current, response);
+        });
+    }
+
+    private CompletionStage<Void> onEvent(Consumer<Coordination> event) {
+        return coordinate((current, response) -> {
+            event.accept(current);
+            response.complete(null);
+        });
+    }
+
+    private int self() {
+        return mirror.leadership().self();
+    }
+
+    private Refused notLeader() {
+        return new Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "the partition leaders are changing; retry");
+    }
+
+    @Override
+    public CompletionStage<StatusSnapshot> statuses(List<String> topics) {
+        return serve(response -> leader.statuses(
+                topics, statuses -> response.complete(new StatusSnapshot(statuses.byTopic(), leader.notes()))));
+    }
+
+    @Override
+    public CompletionStage<Void> applyDesiredStates() {
+        return serve(response -> leader.applyDesiredStates(() -> response.complete(null)));
+    }
+
+    @Override
+    public CompletionStage<Void> recheckSource() {
+        return serve(response -> leader.recheckSource(() -> response.complete(null)));
+    }
+
+    @Override
+    public CompletionStage<Void> fail(String topic, int firstPartition, String reason) {
+        return run(() -> leader.fail(topic, firstPartition, reason));
+    }
+
+    @Override
+    public CompletionStage<Void> recordRecreation(String topic, Uuid newId) {
+        return run(() -> leader.recordRecreation(topic, newId));
+    }
+
+    @Override
+    public CompletionStage<Map<String, String>> compareTails(List<At> partitions) {
+        return serve(response -> {
+            if (!leader.runs(partitions)) {
+                throw notLeader();
+            }
+            leader.compareTails(partitions.stream().map(At::topic).distinct().toList(), response::complete);
+        });
+    }
+
+    @Override
+    public CompletionStage<TruncationPreview> previewTruncation(
+            LocalTopic topic, List<At> partitions, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory) {
+        return serve(response -> leader.previewTruncation(
+                topic, partitions.stream().map(At::partition).toList(), permits, sourceMemory, response::complete));
+    }
+
+    @Override
+    public CompletionStage<List<StopReport>> stopReports(LocalTopic topic) {
+        return serve(response -> leader.stopReports(topic, response::complete));
+    }
+
+    @Override
+    public CompletionStage<Set<At>> commit(String group, List<FencedOffset> offsets) {
+        return serve(response -> leader.commit(group, offsets, response::complete, response::completeExceptionally));
+    }
+
+    @Override
+    public CompletionStage<Void> mirroringStarted() {
+        return onEvent(current -> current.syncs().mirroring());
+    }
+
+    @Override
+    public CompletionStage<Void> topicUnknown(String topic) {
+        return onEvent(current -> current.coordinator().onTopicUnknown(topic));
+    }
+
+    @Override
+    public CompletionStage<Void> beforeWritable(PartitionStatus partition, long mirroredEnd) {
+        return coordinate((current, response) ->
+                current.syncs().clampOffsets(partition, mirroredEnd, () -> response.complete(null)));
+    }
+
+    @Override
+    public CompletionStage<Void> writable(String topic) {
+        return onEvent(current -> current.coordinator().onWritable(topic));
+    }
+
+    @Override
+    public CompletionStage<MirrorResponse> command(Command command, StopRequest arguments) {
+        List<String> warnings = new ArrayList<>();
+        CompletionStage<List<TopicResult>> results = coordinate((current, response) -> {
+            MirrorCommands commands = current.coordinator().commands();
+            switch (command) {
+                case START -> commands.start(arguments.topics(), arguments.exclude(), arguments.permits(), response);
+                case PAUSE -> commands.pause(arguments.topics(), arguments.exclude(), response);
+                case RESUME -> commands.resume(arguments.topics(), arguments.exclude(), response);
+                case RECOVER ->
+                    commands.recover(arguments.topics(), arguments.exclude(), arguments.permits(), response);
+                case STOP -> commands.stop(arguments, warnings, response);
+            }
+        });
+        return results.thenApply(topics -> new MirrorResponse((short) 0, null, topics, warnings));
+    }
+
+    @Override
+    public CompletionStage<MirrorDescription> describe(boolean withPartitions) {
+        return coordinate((current, response) -> current.coordinator().describe(withPartitions, response::complete));
+    }
+
+    @Override
+    public CompletionStage<SourceCheck> checkSource() {
+        return coordinate((current, response) -> current.coordinator().checkSource(response::complete));
+    }
+
+    /** Fails the open calls, whose tasks the loop will drop. */
+    void close() {
+        requests.close();
+    }
+}

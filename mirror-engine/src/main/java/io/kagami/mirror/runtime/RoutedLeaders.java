@@ -1,0 +1,261 @@
+package io.kagami.mirror.runtime;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.ports.Leadership;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.status.FencedOffset;
+import io.kagami.mirror.status.MirrorPeer;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.status.StopReport;
+import io.kagami.mirror.status.TruncationPreview;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * The partition leaders of a cluster: splits each request by node and merges the responses. What a node does not report is unknown, never
+ * absent. Used on the mirror's loop only.
+ */
+final class RoutedLeaders implements PartitionLeaders {
+    /** For what a node knows by heart. Describe waits this long for one that hangs. */
+    private static final long STATUS_TIMEOUT_MS = 3_000;
+    /** For what needs the source, a disk or another coordinator. */
+    private static final long WORK_TIMEOUT_MS = 60_000;
+
+    private final MirrorContext mirror;
+    private final MirrorPeer.Directory peers;
+    private final PartitionLeaders local;
+
+    /** @param failure null if there is a value */
+    private record Response<T>(int node, List<MirrorPartition> partitions, T value, Throwable failure) {
+        String reason() {
+            return Texts.reason(failure);
+        }
+    }
+
+    /** @param peers also finds this node */
+    RoutedLeaders(MirrorContext mirror, MirrorPeer.Directory peers, PartitionLeaders local) {
+        this.mirror = mirror;
+        this.peers = peers;
+        this.local = local;
+    }
+
+    private List<MirrorPartition> partitionsOf(Collection<String> topics) {
+        return topics.stream()
+                .distinct()
+                .flatMap(name -> mirror.cluster().topic(name).stream())
+                .filter(topic -> mirror.name().equals(topic.mirror()))
+                .flatMap(topic -> mirror.partitionsOf(topic).stream())
+                .toList();
+    }
+
+    private <T> void ask(
+            List<MirrorPartition> partitions,
+            long timeoutMs,
+            BiFunction<MirrorPeer, List<MirrorPartition>, CompletionStage<T>> request,
+            Consumer<List<Response<T>>> then) {
+        Map<Integer, List<MirrorPartition>> byNode = new TreeMap<>();
+        partitions.forEach(id -> byNode.computeIfAbsent(mirror.leadership().leader(id), node -> new ArrayList<>())
+                .add(id));
+        List<Response<T>> responses = new ArrayList<>();
+        Consumer<Response<T>> collect = response -> {
+            responses.add(response);
+            if (responses.size() == byNode.size()) {
+                responses.sort(Comparator.comparingInt(Response::node));
+                then.accept(responses);
+            }
+        };
+        if (byNode.isEmpty()) {
+            mirror.executor().post(() -> then.accept(responses));
+        }
+        byNode.forEach((node, led) -> mirror.onLoop(
+                node == Leadership.NONE
+                        ? CompletableFuture.<T>failedFuture(
+                                new Refused(Errors.LEADER_NOT_AVAILABLE.code(), "the partition has no leader"))
+                        : request.apply(peers.on(node, mirror.name(), timeoutMs), led),
+                value -> collect.accept(new Response<>(node, led, value, null)),
+                failure -> collect.accept(new Response<>(node, led, null, failure))));
+    }
+
+    private static List<At> named(List<MirrorPartition> partitions) {
+        return partitions.stream().map(id -> new At(id.topic(), id.partition())).toList();
+    }
+
+    private static List<String> topicsOf(List<MirrorPartition> partitions) {
+        return partitions.stream().map(MirrorPartition::topic).distinct().toList();
+    }
+
+    @Override
+    public void statuses(Collection<String> topics, Consumer<StatusSnapshot> then) {
+        ask(
+                partitionsOf(topics),
+                STATUS_TIMEOUT_MS,
+                (peer, led) -> peer.statuses(topicsOf(led)),
+                responses -> then.accept(merge(responses)));
+    }
+
+    private StatusSnapshot merge(List<Response<StatusSnapshot>> responses) {
+        Map<String, List<PartitionStatus>> byTopic = new HashMap<>();
+        List<String> notes = new ArrayList<>();
+        for (Response<StatusSnapshot> response : responses) {
+            Map<MirrorPartition, PartitionStatus> reported = new HashMap<>();
+            if (response.failure() == null) {
+                response.value().all().forEach(status -> reported.put(status.id(), status));
+                if (response.node() != mirror.leadership().self()) {
+                    response.value().notes().forEach(note -> notes.add("node " + response.node() + ": " + note));
+                }
+            }
+            String reason = response.failure() != null
+                    ? response.reason()
+                    : "node " + response.node() + " has become its leader and is loading its state";
+            for (MirrorPartition id : response.partitions()) {
+                byTopic.computeIfAbsent(id.topic(), topic -> new ArrayList<>())
+                        .add(reported.containsKey(id) ? reported.get(id) : PartitionStatus.unknown(id, reason));
+            }
+        }
+        byTopic.values()
+                .forEach(statuses -> statuses.sort(
+                        Comparator.comparingInt(status -> status.id().partition())));
+        return new StatusSnapshot(byTopic, notes);
+    }
+
+    /** A node that does not respond acts when its own metadata changes. */
+    @Override
+    public void applyDesiredStates(Runnable then) {
+        ask(
+                partitionsOf(mirror.topicNames()),
+                STATUS_TIMEOUT_MS,
+                (peer, led) -> peer.applyDesiredStates(),
+                responses -> then.run());
+    }
+
+    /** The partitions of a node that does not respond fail again, which the command reports. */
+    @Override
+    public void recheckSource(Runnable then) {
+        ask(
+                partitionsOf(mirror.topicNames()),
+                STATUS_TIMEOUT_MS,
+                (peer, led) -> peer.recheckSource(),
+                responses -> then.run());
+    }
+
+    /** The other nodes refresh their own metadata of the source. */
+    @Override
+    public void sourceRefreshed() {
+        local.sourceRefreshed();
+    }
+
+    /** Discovery repeats this at each refresh, so a lost request is only late. */
+    @Override
+    public void fail(String topic, int firstPartition, String reason) {
+        ask(
+                partitionsOf(List.of(topic)),
+                STATUS_TIMEOUT_MS,
+                (peer, led) -> peer.fail(topic, firstPartition, reason),
+                responses -> {});
+    }
+
+    /** Repeated as {@link #fail} is. */
+    @Override
+    public void recordRecreation(String topic, Uuid newId) {
+        ask(
+                partitionsOf(List.of(topic)),
+                STATUS_TIMEOUT_MS,
+                (peer, led) -> peer.recordRecreation(topic, newId),
+                responses -> {});
+    }
+
+    @Override
+    public void compareTails(Collection<String> topics, Consumer<Map<String, String>> then) {
+        ask(partitionsOf(topics), WORK_TIMEOUT_MS, (peer, led) -> peer.compareTails(named(led)), responses -> {
+            Map<String, String> reasons = new HashMap<>();
+            for (Response<Map<String, String>> response : responses) {
+                if (response.failure() == null) {
+                    reasons.putAll(response.value());
+                } else {
+                    response.partitions()
+                            .forEach(id -> reasons.putIfAbsent(
+                                    id.topic(), "partition " + id.partition() + ": " + response.reason()));
+                }
+            }
+            then.accept(reasons);
+        });
+    }
+
+    @Override
+    public void previewTruncation(
+            LocalTopic topic,
+            Set<Permit> permits,
+            List<KnownCommon.Memory> sourceMemory,
+            Consumer<TruncationPreview> then) {
+        ask(
+                mirror.partitionsOf(topic),
+                WORK_TIMEOUT_MS,
+                (peer, led) -> peer.previewTruncation(topic, named(led), permits, sourceMemory),
+                responses -> then.accept(responses.stream()
+                        .map(response -> response.failure() == null
+                                ? response.value()
+                                : TruncationPreview.failed("partition "
+                                        + response.partitions().get(0).partition() + " cannot be checked: "
+                                        + response.reason()))
+                        .reduce(TruncationPreview.NOTHING, TruncationPreview::plus)));
+    }
+
+    @Override
+    public void stopReports(LocalTopic topic, Consumer<List<StopReport>> then) {
+        ask(
+                mirror.partitionsOf(topic),
+                WORK_TIMEOUT_MS,
+                (peer, led) -> peer.stopReports(topic),
+                responses -> then.accept(responses.stream()
+                        .filter(response -> response.failure() == null)
+                        .flatMap(response -> {
+                            Set<MirrorPartition> led = Set.copyOf(response.partitions());
+                            return response.value().stream().filter(report -> led.contains(report.id()));
+                        })
+                        .toList()));
+    }
+
+    @Override
+    public void commit(
+            String group, List<FencedOffset> offsets, Consumer<Set<At>> applied, Consumer<Throwable> failed) {
+        Map<MirrorPartition, FencedOffset> byPartition = new HashMap<>();
+        offsets.forEach(offset -> byPartition.put(offset.partition(), offset));
+        ask(
+                offsets.stream().map(FencedOffset::partition).toList(),
+                WORK_TIMEOUT_MS,
+                (peer, led) ->
+                        peer.commit(group, led.stream().map(byPartition::get).toList()),
+                responses -> {
+                    Set<At> committed = new HashSet<>();
+                    for (Response<Set<At>> response : responses) {
+                        if (response.failure() != null) {
+                            failed.accept(response.failure());
+                            return;
+                        }
+                        committed.addAll(response.value());
+                    }
+                    applied.accept(committed);
+                });
+    }
+}
