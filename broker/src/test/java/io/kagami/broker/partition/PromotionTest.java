@@ -44,7 +44,9 @@ class PromotionTest {
 
     private LogDirectory logs;
     private PartitionLoops loops;
-    private Partition partition;
+    private PartitionTable table;
+ private Image image = Image.EMPTY;
+ private Partition partition;
 
     @BeforeEach
     void mirror() throws Exception {
@@ -53,12 +55,16 @@ class PromotionTest {
         loops = new PartitionLoops(1, (what, failure) -> {
             throw new AssertionError(what, failure);
         });
-        PartitionTable table = new PartitionTable(logs, loops, (topic, overrides) -> options, Map::of);
-        TopicImage topic = new TopicImage(
-                "t", new Uuid(1, 2), 1, List.of(7), Map.of(), "m", Desired.MIRRORING, Uuid.ZERO_UUID, 0, Set.of());
-        table.follow(Image.EMPTY, Image.EMPTY.with(topic));
-        partition = table.get("t", 0).orElseThrow();
+        table = new PartitionTable(logs, loops, (topic, overrides) -> options, Map::of);
+        follow("m", Desired.MIRRORING);
+partition = table.get("t", 0).orElseThrow();
         assertThat(get(partition.appendMirrored(0, data(0))).result()).isEqualTo(Result.APPENDED);
+    }
+
+    private void follow(String mirror, Desired desired) {
+        Image before = image;
+        image = Image.EMPTY.with(new TopicImage("t", new Uuid(1, 2), 1, List.of(7), Map.of(), mirror, desired, Uuid.ZERO_UUID, 0, Set.of()));
+        table.follow(before, image);
     }
 
     @AfterEach
@@ -130,9 +136,9 @@ class PromotionTest {
         assertThatThrownBy(() -> get(partition.abortOpen(8))).hasMessageContaining("leader epoch 7, below 8");
         get(partition.abortOpen(7));
         get(partition.resetProducers(7));
-        get(partition.mode(Partition.Mode.WRITABLE));
+        follow(null, null);
         assertThatThrownBy(() -> get(partition.resetProducers(7))).hasMessageContaining("is not being stopped");
-        get(partition.mode(Partition.Mode.MIRRORED)); // mirrored anew
+        follow("m", Desired.MIRRORING);
         assertThat(get(partition.appendMirrored(3, data(3))).result()).isEqualTo(Result.APPENDED);
     }
 }

@@ -10,7 +10,9 @@ import org.apache.kafka.clients.admin.NewTopic;
 /** How far a mirror lags behind a source that is written to at a steady rate. */
 record LagRow(int rate) implements Row {
     private static final int PARTITIONS = 6;
-    private static final int WARM_SECONDS = 4;
+    /** On two slow cores, the JIT compilers of the three processes take this long to leave them alone. */
+    private static final int WARM_SECONDS = 40;
+
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration LOOK = Duration.ofMillis(50);
     private static final String SOURCE = "source";

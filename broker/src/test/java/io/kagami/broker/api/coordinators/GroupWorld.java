@@ -210,11 +210,6 @@ final class GroupWorld implements AutoCloseable {
         }
 
         @Override
-        public boolean isMirrored(Partition partition) {
-            return cluster.image().topics().get(partition.topic()).mirrored();
-        }
-
-        @Override
         public Optional<SalvageFile> salvage(Partition partition, long from, long to) {
             throw new UnsupportedOperationException("there are no files here");
         }
