@@ -127,7 +127,24 @@ class FormatVersionsIT {
     }
 
     @Test
-    void version3KeepsItsCredentialsAclsAndQuotas() throws Exception {
+    @FullTier
+    void version5KeepsItsMirrorAndAppliesAPendingTruncation() throws Exception {
+        try (KagamiCluster cluster = KagamiCluster.stopped("format-5", 3, Map.of())) {
+            for (int id : cluster.ids()) {
+                unzip(5, "node" + id, cluster.node(id));
+            }
+            cluster.start();
+            cluster.awaitInSync();
+            cluster.assertReplicasIdentical();
+            Eventually.succeeds(SOON, () -> assertThat(cluster.node(3).states("dr"))
+                    .isEqualTo(Map.of("restarted-0", "MIRRORING", "stopped-0", "STOPPED")));
+            Fill.one(cluster.bootstrap(), "stopped");
+            assertThat(values(cluster.node(3), "restarted", "read_committed")).containsExactly("a", "b", "c");
+            assertThat(values(cluster.node(3), "stopped", "read_committed")).containsExactly("a", "b", "c", "served");
+        }
+    }
+
+    @Test void version3KeepsItsCredentialsAclsAndQuotas() throws Exception {
         try (SecuredKagami kagami = new SecuredKagami("format-3").scramListener()) {
             unzip(3, "secured", kagami.process());
             kagami.start();

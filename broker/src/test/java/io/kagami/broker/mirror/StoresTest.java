@@ -1,5 +1,7 @@
 package io.kagami.broker.mirror;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.kagami.broker.core.cluster.PartitionId;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -59,7 +61,8 @@ class StoresTest {
     private LogDirectory logs;
     private PartitionLoops loops;
     private PartitionTable partitions;
-    private StateStore states;
+    private NodeCalls calls;
+ private StateStore states;
     private LedgerStore ledger;
     private SimpleMeterRegistry registry;
 
@@ -75,7 +78,7 @@ class StoresTest {
         partitions = new PartitionTable(logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of);
         cluster.listen(partitions::follow);
         registry = new SimpleMeterRegistry();
-        NodeCalls calls = new NodeCalls(cluster, new NoPeers());
+        calls = new NodeCalls(cluster, new NoPeers());
         states = new StateStore(
                 cluster, partitions, calls, InternalTopic.states(cluster, 4, 3), InstantSource.system(), later);
         states.start();
@@ -209,7 +212,26 @@ class StoresTest {
     }
 
     @Test
-    void aDeletedMirrorForgetsStatesAndKeepsPositions() {
+    void aWriterOfAnotherTenureIsFencedByTheMetadata() {
+        get(cluster.createMirror("m", Map.of()));
+        create("t", ID, 1);
+        get(states.propose(at(0), in(Phase.MIRRORING), 0));
+        StateCalls shard = calls.on(1, StateCalls.class, "", 0);
+        PartitionId id = new PartitionId(ID, 0);
+        StateCalls.Writer former = new StateCalls.Writer(id, 1, cluster.image().partition(id).orElseThrow().electedEpoch() - 1);
+        LastPosition position = new LastPosition(cluster.image().index(), "m", 4, 100, 5);
+        StateCalls.Rows before = get(shard.read(id));
+        for (CompletionStage<?> write : List.of(
+                shard.propose(former, "m", in(Phase.FAILED), Integer.MAX_VALUE, 1),
+                shard.putPosition(former, "source", position),
+                shard.lowerPositions(former, 0),
+                shard.putOffsets(0, 2, "m", Map.of()))) {
+            assertThatThrownBy(() -> get(write)).hasMessageContaining("no longer");
+        }
+        assertThat(get(shard.read(id))).isEqualTo(before);
+    }
+
+    @Test void aDeletedMirrorForgetsStatesAndKeepsPositions() {
         get(cluster.createMirror("m", Map.of()));
         create("t", ID, 1);
         get(states.propose(at(0), in(Phase.STOPPED), 0));

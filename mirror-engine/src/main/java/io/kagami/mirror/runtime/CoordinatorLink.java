@@ -16,6 +16,7 @@ final class CoordinatorLink {
     private static final long PATIENCE_MS = 20_000;
 
     private static final long RETRY_MS = 100;
+ private static final long WATCH_MS = 1_000;
     /** A controller election leaves the quorum without a leader for less than this. */
     private static final long NO_QUORUM_MS = 8_000;
 
@@ -43,14 +44,29 @@ final class CoordinatorLink {
         }
         Call<T> call = new Call<>(work, timeoutMs, repeatable, new CompletableFuture<>());
         requests.add(call.response());
-        mirror.executor().post(() -> attempt(call, 0));
+        mirror.executor().post(() -> {
+ attempt(call, -1);
+ watchQuorum(call, 0);
+ });
         return call.response();
     }
 
-    private <T> void attempt(Call<T> call, long waitedMs) {
+    /** Without a quorum, a coordinator that hangs is never fenced, and a dead one gets no successor. */
+    private void watchQuorum(Call<?> call, long lostMs) {
+        String quorum = mirror.leadership().quorumProblem();
+        boolean remote = mirror.leadership().coordinator(mirror.name()) != mirror.leadership().self();
+        if (remote && !quorum.isEmpty() && lostMs >= NO_QUORUM_MS) {
+            unavailable(call, "it has not responded");
+        } else if (!call.response().isDone()) {
+            mirror.executor().after(WATCH_MS, () -> watchQuorum(call, quorum.isEmpty() ? 0 : lostMs + WATCH_MS));
+        }
+    }
+
+    /** @param failingSinceMs when the first attempt failed, or -1 */
+    private <T> void attempt(Call<T> call, long failingSinceMs) {
         int node = mirror.leadership().coordinator(mirror.name());
         if (node == Leadership.NONE) {
-            retry(call, waitedMs, "its partition of __mirror_state has no leader");
+            retry(call, failingSinceMs, "its partition of __mirror_state has no leader");
             return;
         }
         mirror.onLoop(
@@ -63,7 +79,7 @@ final class CoordinatorLink {
                             || error == Errors.BROKER_NOT_AVAILABLE;
                     boolean unknown = error == Errors.COORDINATOR_NOT_AVAILABLE;
                     if (notHandled || (unknown && call.repeatable())) {
-                        retry(call, waitedMs, Texts.reason(failure));
+                        retry(call, failingSinceMs, Texts.reason(failure));
                     } else if (unknown) {
                         call.response()
                                 .completeExceptionally(new Refused(
@@ -76,12 +92,18 @@ final class CoordinatorLink {
                 });
     }
 
-    private <T> void retry(Call<T> call, long waitedMs, String reason) {
-        String quorum = mirror.leadership().quorumProblem();
-        if (waitedMs < (quorum.isEmpty() ? PATIENCE_MS : NO_QUORUM_MS)) {
-            mirror.executor().after(RETRY_MS, () -> attempt(call, waitedMs + RETRY_MS));
-            return;
+    private <T> void retry(Call<T> call, long failingSinceMs, String reason) {
+        long nowMs = mirror.executor().elapsedMs();
+        long sinceMs = failingSinceMs < 0 ? nowMs : failingSinceMs;
+        if (nowMs - sinceMs >= PATIENCE_MS) {
+            unavailable(call, reason);
+        } else if (!call.response().isDone()) {
+            mirror.executor().after(RETRY_MS, () -> attempt(call, sinceMs));
         }
+    }
+
+    private void unavailable(Call<?> call, String reason) {
+        String quorum = mirror.leadership().quorumProblem();
         call.response()
                 .completeExceptionally(new Refused(
                         Errors.COORDINATOR_NOT_AVAILABLE.code(),
