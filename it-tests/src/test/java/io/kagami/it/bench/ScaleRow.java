@@ -22,7 +22,9 @@ record ScaleRow(int mirrorPartitions, boolean scripted) implements Row {
     private static final int PER_TOPIC = 2;
     private static final Duration PATIENCE = Duration.ofMinutes(12);
     private static final Duration SOON = Duration.ofMillis(50);
-    private static final Duration SETTLE = Duration.ofSeconds(4);
+    /** On two slow cores, the JIT compiler works this long on what the start has queued. */
+    private static final Duration SETTLE = Duration.ofSeconds(20);
+
     private static final Duration IDLE = Duration.ofSeconds(10);
     private static final int TOPICS_PER_REQUEST = 100;
 
