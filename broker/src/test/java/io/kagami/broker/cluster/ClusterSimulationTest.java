@@ -1,11 +1,16 @@
 package io.kagami.broker.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.kagami.broker.cluster.ReplicationAuditor.Occurrence;
 import io.kagami.broker.cluster.SimCluster.Fault;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -29,9 +34,11 @@ class ClusterSimulationTest {
         NOISY.forEach(name -> ((Logger) LoggerFactory.getLogger(name)).setLevel(null));
     }
 
-    private static void run(long seed, Fault planted) {
+    private static Set<Occurrence> run(long seed, Fault planted) {
         try {
-            new SimCluster(seed, planted).run();
+            SimCluster cluster = new SimCluster(seed, planted);
+            cluster.run();
+            return cluster.auditor.occurred;
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError("-Dseed=" + seed + ": " + e.getMessage(), e);
         }
@@ -41,7 +48,13 @@ class ClusterSimulationTest {
     void noCommittedRecordIsLostAndTheClusterHeals() {
         long from = Long.getLong("seed", Long.getLong("seeds.from", 1));
         long count = System.getProperty("seed") != null ? 1 : Integer.getInteger("seeds", SEEDS);
-        LongStream.range(from, from + count).forEach(seed -> run(seed, null));
+        Map<Occurrence, Integer> seedsWith = new EnumMap<>(Occurrence.class);
+        LongStream.range(from, from + count)
+                .forEach(seed -> run(seed, null).forEach(occurrence -> seedsWith.merge(occurrence, 1, Integer::sum)));
+        System.out.println("Of " + count + " seeds from " + from + ": " + seedsWith);
+        if (count >= SEEDS) {
+            assertThat(seedsWith).containsOnlyKeys(Occurrence.values());
+        }
     }
 
     @ParameterizedTest
@@ -49,7 +62,13 @@ class ClusterSimulationTest {
         "ACKNOWLEDGE_BEFORE_APPEND, too few copies",
         "HIGH_WATERMARK_BELOW_MIN_ISR, too few copies",
         "NO_TRUNCATION, committed",
-        "POWER_LOSS_COUNTS_AS_CLEAN, committed"
+        "POWER_LOSS_COUNTS_AS_CLEAN, committed",
+        "NO_POINT_AFTER_ELECTION, committed",
+        "NO_POINT_AT_START, committed",
+        "REPORT_BEFORE_TRUNCATION, committed",
+        "REPORT_BEFORE_FLUSH, committed",
+        "RECREATED_TOPIC_KEEPS_LOG, committed",
+        "RELEASE_BEFORE_RESET_IS_COMMITTED, before the reset"
     })
     void aPlantedFaultIsDetected(Fault planted, String finding) {
         assertThatThrownBy(() -> LongStream.rangeClosed(1, SEEDS).forEach(seed -> run(seed, planted)))

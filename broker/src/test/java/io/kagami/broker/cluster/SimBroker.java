@@ -1,8 +1,10 @@
 package io.kagami.broker.cluster;
 
+import io.kagami.broker.cluster.ReplicationAuditor.Occurrence;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
+import io.kagami.broker.core.cluster.ClusterRecordCodec;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.Registration;
@@ -20,9 +22,10 @@ import io.kagami.raft.Node;
 import io.kagami.raft.Quorum;
 import io.kagami.raft.RaftConfig;
 import io.kagami.raft.Replica;
+import io.kagami.raft.ReplicatedMachine;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,8 +44,37 @@ final class SimBroker {
     /** What outlives a run. */
     static final class Storage {
         final MemoryDisk metadata = new MemoryDisk();
-        final Map<PartitionId, SimLog> logs = new HashMap<>();
+        final Map<PartitionId, SimLog> logs = new LinkedHashMap<>();
         long cleanEpoch = -1;
+    }
+
+    /** Shows the auditor each record when it is applied, which is before any replica can follow it. */
+    private final class AuditedMachine implements ReplicatedMachine {
+        @Override
+        public void apply(long index, byte[] entry) {
+            ClusterState before = machine.latest();
+            machine.apply(index, entry);
+            world.auditor.applied(
+                    before,
+                    () -> ClusterRecordCodec.decode(ByteBuffer.wrap(entry).position(ClusterMachine.PROPOSAL_BYTES)),
+                    machine.latest());
+        }
+
+        @Override
+        public void applied() {
+            machine.applied();
+        }
+
+        @Override
+        public byte[] snapshot() {
+            return machine.snapshot();
+        }
+
+        @Override
+        public void restore(long index, byte[] snapshot) {
+            machine.restore(index, snapshot);
+            world.auditor.note(Occurrence.SNAPSHOT_RESTORED);
+        }
     }
 
     final int id;
@@ -77,7 +109,7 @@ final class SimBroker {
                 config,
                 new FileRaftStore(storage.metadata),
                 (address, message) -> world.send(id, Integer.parseInt(address), peer -> peer.receive(message)),
-                machine,
+                new AuditedMachine(),
                 () -> world.nowMs,
                 new Random(world.random.nextLong()));
     }
@@ -115,11 +147,33 @@ final class SimBroker {
                 }));
     }
 
+    /** While faults are injected, some proposals time out at once, and of these some are still applied later. */
+    void proposeUnreliably(ClusterRecord record, Consumer<ClusterImage> then) {
+        if (!world.faulty || world.random.nextInt(8) != 0) {
+            propose(record, then);
+            return;
+        }
+        later(SimCluster.TICK_MS, () -> then.accept(null));
+        if (world.random.nextBoolean()) {
+            later(world.random.nextInt(1 << world.random.nextInt(14)), () -> propose(record, image -> {}));
+        }
+    }
+
     ClusterImage image() {
         return machine.state();
     }
 
+    /** As {@code PartitionTable}: a log on disk does not say which incarnation of its topic it belongs to. */
     private void follow(ClusterImage image) {
+        for (SimReplica replica : List.copyOf(replicas.values())) {
+            if (image.topic(replica.id.topicId())
+                    .filter(topic -> topic.incarnation() == replica.topic.incarnation())
+                    .isEmpty()) {
+                replicas.remove(replica.id);
+                storage.logs.remove(replica.id);
+            }
+        }
+        storage.logs.keySet().removeIf(partition -> image.retired().containsKey(partition.topicId()));
         for (TopicImage topic : image.topics().values()) {
             for (int i = 0; i < topic.partitions(); i++) {
                 PartitionId partition = new PartitionId(topic.id(), i);
@@ -128,7 +182,7 @@ final class SimBroker {
                                     partition,
                                     key -> new SimReplica(
                                             world, this, key, storage.logs.computeIfAbsent(key, any -> new SimLog())))
-                            .follow(topic.partition(i), image.policy(topic).minIsr(topic.partition(i)));
+                            .follow(topic, image.policy(topic).minIsr(topic.partition(i)));
                 } else {
                     replicas.remove(partition);
                     storage.logs.remove(partition);
@@ -207,7 +261,7 @@ final class SimBroker {
                         replicas.values().stream().map(SimReplica::describe).toList())
                 .ifPresent(change -> {
                     reporting = true;
-                    propose(change, image -> {
+                    proposeUnreliably(change, image -> {
                         reporting = false;
                         if (image != null && change instanceof ReplicasFailed failed) {
                             replicas.values().stream()
@@ -247,6 +301,7 @@ final class SimBroker {
         propose(new BrokerFenced(id, epoch), image -> {
             if (replicas.values().stream().noneMatch(replica -> replica.offline || replica.unreported != null)) {
                 storage.cleanEpoch = epoch;
+                storage.logs.values().forEach(SimLog::flushed);
             }
             later(0, () -> world.stop(id));
         });

@@ -2,6 +2,7 @@ package io.kagami.broker.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.cluster.ReplicationAuditor.Occurrence;
 import io.kagami.broker.cluster.SimBroker.Storage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
@@ -9,6 +10,7 @@ import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicaPlacement;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
 import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
 import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
 import io.kagami.broker.core.cluster.ReplicationChange.Reassignment;
@@ -24,6 +26,7 @@ import java.util.Random;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -31,6 +34,8 @@ import org.apache.kafka.common.Uuid;
 /**
  * Three voters and up to two broker-only nodes on one thread and a simulated clock. Messages are lost, delayed and repeated, and nodes crash,
  * pause and lag without limit. Data is destroyed on one node at a time, which is what a minimum ISR of two must survive.
+ *
+ * <p>There is an ordinary topic and a mirror topic. Some seeds have unclean elections instead of destroyed data.
  */
 final class SimCluster {
     static final Map<Integer, String> VOTERS = Map.of(0, "0", 1, "1", 2, "2");
@@ -38,14 +43,24 @@ final class SimCluster {
 
     static final long TICK_MS = 100;
     private static final Uuid TOPIC = new Uuid(7, 7);
-    private static final List<PartitionId> PARTITIONS = List.of(new PartitionId(TOPIC, 0), new PartitionId(TOPIC, 1));
+    private static final List<PartitionId> PARTITIONS = List.of(
+            new PartitionId(TOPIC, 0),
+            new PartitionId(TOPIC, 1),
+            new PartitionId(SimOperator.TOPIC, 0),
+            new PartitionId(SimOperator.TOPIC, 1));
 
     /** Bugs that the simulation must detect. */
     enum Fault {
         ACKNOWLEDGE_BEFORE_APPEND,
         HIGH_WATERMARK_BELOW_MIN_ISR,
         NO_TRUNCATION,
-        POWER_LOSS_COUNTS_AS_CLEAN
+        POWER_LOSS_COUNTS_AS_CLEAN,
+        NO_POINT_AFTER_ELECTION,
+        NO_POINT_AT_START,
+        REPORT_BEFORE_TRUNCATION,
+        REPORT_BEFORE_FLUSH,
+        RECREATED_TOPIC_KEEPS_LOG,
+        RELEASE_BEFORE_RESET_IS_COMMITTED
     }
 
     private record Event(long atMs, long order, Runnable task) {}
@@ -53,17 +68,22 @@ final class SimCluster {
     final Random random;
     final Fault planted;
     final ReplicationAuditor auditor = new ReplicationAuditor();
+    /** Whether the source uses a message format without leader epochs. */
+    final boolean sourceWithoutEpochs;
+
     long nowMs;
     boolean producing = true;
+    boolean faulty;
 
     private final PriorityQueue<Event> events =
             new PriorityQueue<>(Comparator.comparingLong(Event::atMs).thenComparingLong(Event::order));
     private final Storage[] storage;
     private final SimBroker[] running;
     private final long[][] cutUntilMs;
+    private final SimOperator operator = new SimOperator(this);
+    private final boolean uncleanElections;
     private long order;
     private int lossPercent;
-    private boolean faulty;
     private Throwable callbackFailure;
     /** The node that has lost data; -1 once all ISRs have been complete since. */
     private int damaged = -1;
@@ -76,6 +96,8 @@ final class SimCluster {
         storage = IntStream.range(0, nodes).mapToObj(id -> new Storage()).toArray(Storage[]::new);
         running = new SimBroker[nodes];
         cutUntilMs = new long[nodes][nodes];
+        sourceWithoutEpochs = random.nextInt(4) == 0;
+        uncleanElections = random.nextInt(6) == 0;
     }
 
     void run() {
@@ -89,7 +111,8 @@ final class SimCluster {
                 null,
                 Uuid.ZERO_UUID,
                 ReplicaPlacement.place(image().brokers(), 2, 3, random.nextInt())));
-        await("Records are committed", () -> PARTITIONS.stream().allMatch(id -> auditor.committedCount(id) > 0));
+        operator.createMirror();
+        await("Records are committed", () -> PARTITIONS.stream().allMatch(id -> auditor.commits(id) > 0));
         faulty = true;
         lossPercent = random.nextInt(3) * random.nextInt(8);
         int calmMs = 500 + random.nextInt(6_000);
@@ -103,17 +126,32 @@ final class SimCluster {
     private void heal() {
         faulty = false;
         advance(15_000);
-        int before = auditor.committedCount(PARTITIONS.get(0));
+        operator.createTopicIfMissing();
+        converge();
+        if (operator.topic().orElseThrow().mirrored()) {
+            operator.stop();
+            await("The stop is recorded", () -> !operator.topic().orElseThrow().mirrored());
+            converge();
+        }
+    }
+
+    private void converge() {
         await(
-                "The ISRs fill and writes resume",
-                () -> fullyReplicated() && auditor.committedCount(PARTITIONS.get(0)) > before);
+                "The ISRs fill, nothing stays pending and stops finish",
+                () -> operator.topic().filter(topic -> !topic.stopping()).isPresent()
+                        && fullyReplicated()
+                        && replicas().allMatch(SimReplica::settled));
+        producing = true;
+        Map<PartitionId, Integer> before = PARTITIONS.stream().collect(Collectors.toMap(id -> id, auditor::commits));
+        await("Writes resume", () -> PARTITIONS.stream().allMatch(id -> auditor.commits(id) > before.get(id)));
         producing = false;
         await(
                 "The replicas converge",
                 () -> fullyReplicated()
                         && replicas()
-                                .allMatch(replica -> replica.state.watermarks().high() == replica.log.endOffset()
-                                        && replica.log.endOffset() == auditor.committedCount(replica.id)));
+                                .allMatch(replica -> replica.settled()
+                                        && replica.state.watermarks().high() == replica.log.endOffset()
+                                        && replica.log.endOffset() == auditor.committedEnd(replica.id)));
         assertThat(replicas()).hasSize(3 * PARTITIONS.size());
         for (SimBroker broker : running) {
             broker.replicas.values().forEach(replica -> auditor.requireComplete(broker.id, replica));
@@ -132,26 +170,64 @@ final class SimCluster {
         if (broker == null) {
             return;
         }
+        operator.act();
         switch (random.nextInt(12)) {
             case 0, 1 -> stop(id);
             case 2 -> broker.shutDown();
             case 3 -> broker.pausedUntilMs = untilMs;
             case 4 -> broker.imageLagsUntilMs = untilMs;
             case 5 -> cutUntilMs[id][random.nextInt(running.length)] = untilMs;
-            case 6 ->
-                IntStream.range(0, running.length).forEach(other -> {
-                    cutUntilMs[id][other] = untilMs;
-                    cutUntilMs[other][id] = untilMs;
-                });
+            case 6 -> isolate(id, untilMs);
             case 7 -> propose(new LeadersElected(false, PARTITIONS));
             case 8 ->
                 propose(new PartitionsReassigned(
                         List.of(new Reassignment(partition, random.nextInt(4) == 0 ? List.of() : threeBrokers()))));
-            default -> destroyData(broker, partition);
+            default -> {
+                if (uncleanElections) {
+                    electUncleanly();
+                } else {
+                    destroyData(broker, partition);
+                }
+            }
         }
     }
 
-    private List<Integer> threeBrokers() {
+    void isolate(int id, long untilMs) {
+        for (int other = 0; other < running.length; other++) {
+            cutUntilMs[id][other] = untilMs;
+            cutUntilMs[other][id] = untilMs;
+        }
+    }
+
+    /** Fences the replicas that have all committed records of a partition, if it has others, and asks for an unclean election. */
+    private void electUncleanly() {
+        PARTITIONS.stream()
+                .flatMap(id -> image().partition(id).stream())
+                .filter(partition -> !inSync(partition))
+                .findFirst()
+                .ifPresent(partition -> Stream.concat(partition.isr().stream(), partition.elr().stream())
+                        .forEach(id ->
+                                propose(new BrokerFenced(id, image().brokers().epoch(id)))));
+        at(20, () -> propose(new LeadersElected(true, PARTITIONS)));
+    }
+
+    boolean clientWrites(int leader, PartitionId partition) {
+        return producing && operator.clientsReach(leader, partition) && random.nextInt(3) == 0;
+    }
+
+    int diskDelayMs() {
+        return random.nextInt(faulty && random.nextInt(3) == 0 ? 6_000 : 200);
+    }
+
+    /** After a crash or a storage fault, an unflushed truncation has either reached the disk or is undone. */
+    void interruptFlush(SimLog log) {
+        if (random.nextInt(4) != 0 && log.losePower()) {
+            auditor.note(Occurrence.TRUNCATION_UNDONE);
+        }
+        log.flushed();
+    }
+
+    List<Integer> threeBrokers() {
         List<Integer> ids =
                 new ArrayList<>(IntStream.range(0, running.length).boxed().toList());
         Collections.shuffle(ids, random);
@@ -172,13 +248,14 @@ final class SimCluster {
             replica.log.damagedFrom = Math.max(0, replica.log.endOffset() - random.nextInt(20));
             return;
         }
+        disk.logs.values().forEach(this::interruptFlush);
         if (kind == 1) {
             disk.logs.clear();
         }
         PARTITIONS.stream()
                 .filter(disk.logs::containsKey)
                 .map(disk.logs::get)
-                .forEach(log -> log.truncateTo(Math.max(0, log.endOffset() - random.nextInt(20))));
+                .forEach(log -> log.truncateTo(Math.max(log.startOffset(), log.endOffset() - random.nextInt(20))));
         if (planted == Fault.POWER_LOSS_COUNTS_AS_CLEAN) {
             disk.cleanEpoch = broker.epoch;
         }
@@ -197,7 +274,7 @@ final class SimCluster {
         }
         return replicas().noneMatch(replica -> replica.offline || replica.unreported != null)
                 && PARTITIONS.stream()
-                        .map(id -> image().partition(id).orElseThrow())
+                        .flatMap(id -> image().partition(id).stream())
                         .allMatch(SimCluster::inSync);
     }
 
@@ -207,7 +284,7 @@ final class SimCluster {
     }
 
     /** That of the first node that runs. */
-    private ClusterImage image() {
+    ClusterImage image() {
         return anyBroker().image();
     }
 
@@ -215,8 +292,12 @@ final class SimCluster {
         return Arrays.stream(running).filter(Objects::nonNull).findFirst().orElseThrow();
     }
 
-    private void propose(ClusterRecord record) {
-        anyBroker().propose(record, image -> {});
+    /** Through the first node that runs, if any does. */
+    void propose(ClusterRecord record) {
+        Arrays.stream(running)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .ifPresent(broker -> broker.propose(record, image -> {}));
     }
 
     private void start(int id) {
@@ -227,6 +308,7 @@ final class SimCluster {
     /** The node starts again later. */
     void stop(int id) {
         running[id] = null;
+        storage[id].logs.values().forEach(this::interruptFlush);
         at(random.nextInt(12_000), () -> start(id));
     }
 
@@ -256,7 +338,7 @@ final class SimCluster {
         callback.whenComplete((result, failure) -> callbackFailure = failure != null ? failure : callbackFailure);
     }
 
-    private void at(long delayMs, Runnable task) {
+    void at(long delayMs, Runnable task) {
         events.add(new Event(nowMs + delayMs, order++, task));
     }
 

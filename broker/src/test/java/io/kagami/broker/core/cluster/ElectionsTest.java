@@ -3,7 +3,6 @@ package io.kagami.broker.core.cluster;
 import static io.kagami.broker.core.cluster.TestCluster.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
 import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
@@ -170,17 +169,6 @@ class ElectionsTest {
         assertRefused(cluster.apply(new BrokerUnregistered(3)), Errors.INVALID_REQUEST, "Reassign");
         assertThat(cluster.apply(new BrokerUnregistered(4))).isEmpty();
         assertThat(cluster.state().brokers().node(4)).isEmpty();
-    }
-
-    @Test
-    void mirrorsAndSeveralNodesExcludeEachOther() {
-        assertRefused(cluster.apply(new MirrorCreated("m", Map.of())), Errors.INVALID_REQUEST, "one node");
-        TestCluster single = TestCluster.of(1);
-        assertThat(single.apply(new MirrorCreated("m", Map.of()))).isEmpty();
-        assertRefused(
-                single.apply(new BrokerRegistered(TestCluster.node(2, 2, null), -1)),
-                Errors.INVALID_REGISTRATION,
-                "[m]");
     }
 
     private static void assertRefused(Optional<Refusal> refusal, Errors error, String text) {

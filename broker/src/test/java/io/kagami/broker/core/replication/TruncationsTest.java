@@ -1,0 +1,57 @@
+package io.kagami.broker.core.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.broker.cluster.SimLog;
+import io.kagami.broker.core.cluster.Truncation;
+import io.kagami.log.LogView;
+import java.util.Arrays;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class TruncationsTest {
+    private static final long START = 10;
+
+    /** One batch for each epoch, from offset {@link #START}. */
+    private static LogView log(String epochs) {
+        return SimLog.withEpochs(
+                START,
+                Arrays.stream(epochs.split(" "))
+                        .filter(epoch -> !epoch.isEmpty())
+                        .map(Integer::valueOf)
+                        .toList());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3 3 5 5, 14, 5", "3 3 5 5, 13, 5", "3 3 5 5, 12, 3", "-1 -1 4, 12, -1"})
+    void aTruncationNamesTheEpochOfTheLastBatchThatStays(String epochs, long endOffset, int lastEpoch) {
+        assertThat(Truncations.at(log(epochs), endOffset)).isEqualTo(new Truncation(endOffset, lastEpoch));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', 10", "3 3, 10", "3 3, 4"})
+    void aTruncationThatLeavesNothingIsARestart(String epochs, long endOffset) {
+        assertThat(Truncations.at(log(epochs), endOffset)).isEqualTo(Truncation.restartAt(endOffset));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "the same epoch, 3 3 3 3, 12, 3, 12",
+        "a shorter log, 3 3, 20, 5, 20",
+        "an empty log, '', 20, 5, 20",
+        "a higher epoch below the offset, 3 3 7 7, 14, 5, 12",
+        "a higher epoch above the offset, 3 3 3 7, 12, 3, 12",
+        "only higher epochs, 7 7 8, 12, 5, 10",
+        "no epochs on either side, -1 -1 -1, 12, -1, 12",
+        "epoch 0 where the leader has none, -1 -1 0 0 4, 15, -1, 12",
+        "a later epoch where the leader has none, -1 -1 4 4, 14, -1, 12",
+        "only epochs where the leader has none, 0 0, 12, -1, 10",
+        "no epoch and then a higher one, -1 4 4, 13, 2, 11"
+    })
+    void aReplicaDropsTheOffsetsAndEpochsAboveATruncation(
+            String name, String epochs, long offset, int lastEpoch, long expected) {
+        assertThat(Truncations.offsetIn(log(epochs), new Truncation(offset, lastEpoch)))
+                .as(name)
+                .isEqualTo(expected);
+    }
+}
