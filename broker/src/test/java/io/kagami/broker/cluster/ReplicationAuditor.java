@@ -56,8 +56,8 @@ final class ReplicationAuditor {
     private final Map<PartitionId, NavigableMap<Integer, History>> histories = new HashMap<>();
 
     private final Map<PartitionId, Integer> commits = new HashMap<>();
-    /** A bit for each broker that has ever appended the batch. */
-    private final Map<Batch, Integer> copies = new HashMap<>();
+    /** A bit for each broker that has ever appended the value. */
+    private final Map<Long, Integer> copies = new HashMap<>();
 
     private long appliedIndex;
 
@@ -66,7 +66,7 @@ final class ReplicationAuditor {
     }
 
     void stored(int broker, Batch batch) {
-        copies.merge(batch, 1 << broker, (a, b) -> a | b);
+        copies.merge(batch.value(), 1 << broker, (a, b) -> a | b);
     }
 
     /** How many records were ever committed. */
@@ -135,9 +135,11 @@ final class ReplicationAuditor {
 
     void check(ClusterState image) {
         byte[] bytes = ClusterSnapshot.encode(image);
-        require(
-                Arrays.equals(images.computeIfAbsent(image.index(), index -> bytes), bytes),
-                () -> "Two images have the index " + image.index());
+        byte[] known = images.putIfAbsent(image.index(), bytes);
+        if (known != null) {
+            require(Arrays.equals(known, bytes), () -> "Two images have the index " + image.index());
+            return;
+        }
         image.topics().values().forEach(topic -> topic.partitionImages().forEach(partition -> {
             require(partition.replicas().containsAll(partition.isr()), () -> "An ISR member is no replica: " + partition);
             require(
@@ -196,7 +198,7 @@ final class ReplicationAuditor {
         int epoch = leader.image.leaderEpoch();
         NavigableMap<Integer, History> all = histories.get(leader.id);
         require(
-                Integer.bitCount(copies.get(batch)) >= SimCluster.MIN_ISR,
+                Integer.bitCount(copies.get(batch.value())) >= SimCluster.MIN_ISR,
                 () -> "A record was committed with too few copies");
         require(
                 all.subMap(batch.leaderEpoch(), false, epoch, true).values().stream()

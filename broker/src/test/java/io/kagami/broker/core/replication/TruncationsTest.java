@@ -16,7 +16,7 @@ class TruncationsTest {
     private static LogView log(String epochs) {
         return SimLog.withEpochs(
                 START,
-                Arrays.stream(epochs.split(" "))
+                Arrays.stream(epochs.split(" ", -1))
                         .filter(epoch -> !epoch.isEmpty())
                         .map(Integer::valueOf)
                         .toList());
