@@ -253,7 +253,8 @@ public final class PartitionTable implements Partitions {
     private void publish(Map<LogName, LocalPartition> byName) {
         Map<Key, LocalPartition> byId = new HashMap<>();
         byName.values().forEach(each -> byId.put(new Key(each.topicId(), each.partition()), each));
-        tables = new Tables(Map.copyOf(byName), Map.copyOf(byId));
+        // Map.copyOf probes linearly, which is slow for the adjacent hashes of numbered topics and partitions.
+        tables = new Tables(new HashMap<>(byName), byId);
     }
 
     /** Takes out the replicas of a topic that was deleted, or that were reassigned to other brokers. */
