@@ -31,7 +31,7 @@ class StopIT {
     private static final String TOOL = "org.apache.kafka.tools.DumpLogSegments";
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     /** Behind each step, and in the middle of those that write more than once. */
-    private static final List<String> FAILPOINTS = List.of(
+    static final List<String> FAILPOINTS = List.of(
             "stop:begun",
             "stop:after-close",
             "stop:after-force",
