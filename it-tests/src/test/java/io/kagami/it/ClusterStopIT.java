@@ -131,7 +131,7 @@ class ClusterStopIT {
         List<Map<String, Object>> receipts = receipts(cluster, name);
         assertThat(receipts).hasSize(1);
         Map<?, ?> partition = (Map<?, ?>) ((List<?>) receipts.get(0).get("partitions")).get(0);
-        assertThat(((Number) partition.get("lastMirroredOffset")).longValue()).isEqualTo(end - 1);
+        assertThat(((Number) partition.get("lastMirroredOffset")).longValue()).isEqualTo(end);
         assertThat((List<?>) partition.get("aborted"))
                 .as("aborted transactions in %s", partition)
                 .hasSize(2);

@@ -83,7 +83,7 @@ class MirrorClusterIT {
                     "classic",
                     Map.of(ConsumerConfig.AUTO_COMMIT_INTERVAL_MS_CONFIG, 500),
                     (consumer, listener) -> consumer.subscribe(List.of(EVENTS), listener))) {
-                cluster.mirror(MIRROR, source, TOPICS, "groups.sync.interval.ms=500");
+                cluster.mirror(MIRROR, source, TOPICS, "groups.sync.interval.ms=1000");
                 awaitProgress(source, cluster, anyNode());
                 deposeAPausedLeader(source, cluster);
 
