@@ -8,10 +8,15 @@ import io.kagami.broker.core.mirror.StoreRecords;
 import io.kagami.broker.core.mirror.StoredState;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.PrivateApi;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -87,17 +92,26 @@ class MirrorClusterIT {
                 awaitProgress(source, cluster, anyNode());
                 deposeAPausedLeader(source, cluster);
 
-                int firstKind = random.nextInt(Fault.values().length);
-                for (int i = 0; i < faults; i++) {
-                    Fault fault = Fault.values()[(firstKind + i) % Fault.values().length];
-                    int victim = anyNode();
-                    Announce.say("fault " + (i + 1) + " of " + faults + ": " + fault + ", node " + victim);
-                    inject(fault, victim, source, cluster);
-                }
+                injectRandomFaults(faults, source, cluster);
                 assertThat(member.records()).as("records that the group read").isPositive();
             }
             // Leaves records behind the group's offsets.
             events.awaitProgress();
+        }
+    }
+
+    /** Each round of three faults has every kind and hits every node. */
+    private void injectRandomFaults(int faults, SourceKafka source, MirroringCluster cluster) {
+        List<Fault> kinds = new ArrayList<>(List.of(Fault.values()));
+        List<Integer> victims = new ArrayList<>(cluster.nodes().ids());
+        for (int i = 0; i < faults; i++) {
+            int turn = i % victims.size();
+            if (turn == 0) {
+                Collections.shuffle(kinds, random);
+                Collections.shuffle(victims, random);
+            }
+            Announce.say("fault " + (i + 1) + " of " + faults + ": " + kinds.get(turn) + ", node " + victims.get(turn));
+            inject(kinds.get(turn), victims.get(turn), source, cluster);
         }
     }
 
@@ -139,7 +153,7 @@ class MirrorClusterIT {
         cluster.makeCoordinator(MIRROR, coordinator);
         awaitProgress(source, cluster, via);
 
-        Map<String, Long> ends;
+        Map<String, String> logs;
         List<StoredState> states;
         cluster.node(leader).pause();
         try {
@@ -154,8 +168,9 @@ class MirrorClusterIT {
             awaitProgress(source, cluster, via);
             cluster.command(via, PrivateApi.PAUSE_MIRROR_TOPICS, MIRROR, String.join(",", TOPICS));
             TOPICS.forEach(topic -> cluster.awaitState(via, MIRROR, topic, "PAUSED"));
-            awaitReplicated(cluster, coordinator, via);
-            ends = Eventually.ends(cluster.node(via).bootstrap(), TOPICS);
+            Eventually.succeeds(
+                    SOON, () -> assertThat(logs(cluster.node(via))).isEqualTo(logs(cluster.node(coordinator))));
+            logs = logs(cluster.node(via));
             states = storedStates(cluster, via);
         } finally {
             cluster.node(leader).resume();
@@ -163,7 +178,7 @@ class MirrorClusterIT {
         cluster.heal();
         cluster.nodes().assertReplicasIdentical();
 
-        assertThat(Eventually.ends(cluster.bootstrap(), TOPICS)).isEqualTo(ends);
+        assertThat(logs(cluster.node(leader))).isEqualTo(logs);
         assertThat(storedStates(cluster, leader)).isNotEmpty().containsExactlyInAnyOrderElementsOf(states);
         assertNoLosses(cluster, leader);
 
@@ -172,18 +187,20 @@ class MirrorClusterIT {
         awaitProgress(source, cluster, leader);
     }
 
-    /** Waits until the two nodes hold the same records, so that the high watermarks are final. */
-    private static void awaitReplicated(MirroringCluster cluster, int one, int other) {
-        Eventually.succeeds(SOON, () -> {
-            for (String topic : TOPICS) {
-                for (int partition = 0; partition < PARTITIONS; partition++) {
-                    String log = topic + "-" + partition;
-                    assertThat(KagamiCluster.content(cluster.node(one).data().resolve(log)))
-                            .isEqualTo(KagamiCluster.content(
-                                    cluster.node(other).data().resolve(log)));
+    /** The size and checksum of each mirrored log on a node. */
+    private static Map<String, String> logs(KagamiProcess node) {
+        Map<String, String> logs = new TreeMap<>();
+        for (String topic : TOPICS) {
+            for (int partition = 0; partition < PARTITIONS; partition++) {
+                String log = topic + "-" + partition;
+                try {
+                    logs.put(log, KagamiCluster.content(node.data().resolve(log)));
+                } catch (IOException e) {
+                    throw new UncheckedIOException("cannot read " + log + " in " + node.data(), e);
                 }
             }
-        });
+        }
+        return logs;
     }
 
     private static List<StoredState> storedStates(MirroringCluster cluster, int via) {
