@@ -60,6 +60,7 @@ class MirrorClusterIT {
                     TOPICS.stream()
                             .map(topic -> new NewTopic(topic, PARTITIONS, (short) 3))
                             .toList());
+            cluster.mirror(MIRROR, source, TOPICS, "groups.sync.interval.ms=1000");
             injectFaultsUnderLoad(source, cluster, faults);
 
             cluster.assertIdenticalTo(source, TOPICS);
@@ -88,7 +89,6 @@ class MirrorClusterIT {
                     "classic",
                     Map.of(ConsumerConfig.AUTO_COMMIT_INTERVAL_MS_CONFIG, 500),
                     (consumer, listener) -> consumer.subscribe(List.of(EVENTS), listener))) {
-                cluster.mirror(MIRROR, source, TOPICS, "groups.sync.interval.ms=1000");
                 awaitProgress(source, cluster, anyNode());
                 deposeAPausedLeader(source, cluster);
 
