@@ -35,7 +35,7 @@ final class ClusterGroups implements LocalGroups {
 
         CompletionStage<Void> flush(int shard);
 
-        CompletionStage<List<Rewound>> rewind(int shard, At partition, long toOffset, int leaderEpoch);
+        CompletionStage<List<Rewound>> rewind(int shard, int sender, At partition, long toOffset, int leaderEpoch);
 
         CompletionStage<Map<String, Committed>> committed(int shard, At partition);
     }
@@ -122,7 +122,7 @@ final class ClusterGroups implements LocalGroups {
     public CompletionStage<List<Rewound>> rewind(String topic, int partition, long toOffset, int leaderEpoch) {
         return singleNode()
                 ? local.rewind(topic, partition, toOffset, leaderEpoch)
-                : onEveryShard((calls, shard) -> calls.rewind(shard, new At(topic, partition), toOffset, leaderEpoch))
+                : onEveryShard((calls, shard) -> calls.rewind(shard, cluster.nodeId(), new At(topic, partition), toOffset, leaderEpoch))
                         .thenApply(lists -> lists.stream().flatMap(List::stream).toList());
     }
 
@@ -171,7 +171,15 @@ final class ClusterGroups implements LocalGroups {
         }
 
         @Override
-        public CompletionStage<List<Rewound>> rewind(int shard, At partition, long toOffset, int leaderEpoch) {
+        public CompletionStage<List<Rewound>> rewind(int shard, int sender, At partition, long toOffset, int leaderEpoch) {
+            // A former leader that resumes after a pause would rewind groups that have since read its successor's records.
+            TopicImage topic = cluster.image().topics().get(partition.topic());
+            if (topic == null
+                    || partition.partition() >= topic.partitions()
+                    || !topic.partition(partition.partition()).ledBy(sender)) {
+                return CompletableFuture.failedFuture(new Refused(
+                        Errors.FENCED_LEADER_EPOCH.code(), "node " + sender + " no longer leads the partition"));
+            }
             return on(shard, groups -> groups.rewind(partition.topic(), partition.partition(), toOffset, leaderEpoch));
         }
 

@@ -16,7 +16,7 @@ interface LedgerCalls {
     /** Completes with the JSON of the first entry that has this identity. */
     CompletionStage<String> addEntry(int sender, LedgerEntry entry);
 
-    CompletionStage<Void> takeBack(LedgerEntry entry, long nowMs);
+    CompletionStage<Void> takeBack(int sender, LedgerEntry entry, long nowMs);
 
     /** Completes with the JSON of the stop's first receipt. */
     CompletionStage<String> addReceipt(String json);

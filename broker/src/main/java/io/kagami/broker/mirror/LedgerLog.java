@@ -209,15 +209,17 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
 
     @Override
     public CompletionStage<String> addEntry(int sender, LedgerEntry entry) {
-        return add(LedgerJson.identity(entry), LedgerJson.write(entry), entry, () -> {
-            if (cluster.image()
-                    .partition(new PartitionId(entry.topicId(), entry.partition()))
-                    .filter(partition -> !partition.ledBy(sender))
-                    .isPresent()) {
-                throw new Refused(
-                        Errors.FENCED_LEADER_EPOCH.code(), "node " + sender + " no longer leads the partition");
-            }
-        });
+        return add(LedgerJson.identity(entry), LedgerJson.write(entry), entry, () -> requireLeader(sender, entry));
+    }
+
+    private void requireLeader(int sender, LedgerEntry entry) {
+        if (cluster.image()
+                .partition(new PartitionId(entry.topicId(), entry.partition()))
+                .filter(partition -> !partition.ledBy(sender))
+                .isPresent()) {
+            throw new Refused(
+                    Errors.FENCED_LEADER_EPOCH.code(), "node " + sender + " no longer leads the partition");
+        }
     }
 
     @Override
@@ -235,9 +237,13 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
                 .thenApply(found -> found.text() != null ? found.text() : textAt(shard.partition(), found));
     }
 
+    /** A former leader's entry stays, because its successor may have made the same truncation. */
     @Override
-    public CompletionStage<Void> takeBack(LedgerEntry entry, long nowMs) {
-        return shards.get(0).submit(adds -> adds.takeBack(LedgerJson.identity(entry), entry.calledOff(nowMs)));
+    public CompletionStage<Void> takeBack(int sender, LedgerEntry entry, long nowMs) {
+        return shards.get(0).submit(adds -> {
+            requireLeader(sender, entry);
+            return adds.takeBack(LedgerJson.identity(entry), entry.calledOff(nowMs));
+        });
     }
 
     /** Completes when the whole log is known to be committed. */

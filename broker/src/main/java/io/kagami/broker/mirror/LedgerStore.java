@@ -70,7 +70,7 @@ final class LedgerStore implements LossLedger, AutoCloseable {
 
     @Override
     public CompletionStage<Void> takeBack(LedgerEntry entry, long nowMs) {
-        return write(ledger -> ledger.takeBack(entry, nowMs));
+        return write(ledger -> ledger.takeBack(cluster.nodeId(), entry, nowMs));
     }
 
     @Override
