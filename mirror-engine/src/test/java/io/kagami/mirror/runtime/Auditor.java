@@ -38,6 +38,9 @@ final class Auditor {
         GROUPS("C, committed offsets lie in the log and go back only when the source's change"),
         STATES("S, states change as the table says, each durable before its effect"),
         REPLICAS("M, no replica keeps what the leader was cut of"),
+        ONE_STOP("1, each stop has one position per partition and one complete receipt"),
+        SILENT("U, a partition whose leader is silent is unknown"),
+        REWIND("F, a rewind is not undone by an earlier decision, nor made by a former leader"),
         PROGRESS("P, when all is well again everything is copied");
 
         private final String text;
@@ -306,7 +309,16 @@ final class Auditor {
                 Promise.STATES,
                 !resumed || before.phase() != Phase.FAILED || before.previous() == Phase.MIRRORING,
                 id + " mirrors without alignment after " + before);
-        if (resumed) {
+    }
+
+    /** The partition's leader has learned of its stored state, and must act on it from now on. */
+    void acknowledged(MirrorPartition id) {
+        sinceMs.merge(id, sim.nowMs(), Math::min);
+    }
+
+    /** The partition's current leader changes its state. */
+    void checkReplicas(MirrorPartition id, PartitionState before, PartitionState after) {
+        if (before != null && before.phase() != Phase.MIRRORING && after.phase() == Phase.MIRRORING) {
             boolean all = before.phase() == Phase.ULE_RECOVERY;
             boolean some = before.phase() == Phase.LOG_ALIGNMENT || before.phase() == Phase.EPOCH_FENCING;
             SimLog log = broker.logs.get(id);

@@ -6,6 +6,7 @@ import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.runtime.SimSourceLog.Batch;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import java.util.HashMap;
@@ -50,15 +51,16 @@ final class Claims {
         reliableFromMs.put(log, world.sim.nowMs() + MISREPORTED_MS);
     }
 
-    void checkLags() {
-        for (MirrorTopicDescription topic : world.describe(true).topics()) {
+    /** @param requestedAtMs the description is not older than this */
+    void checkLags(MirrorDescription description, long requestedAtMs) {
+        for (MirrorTopicDescription topic : description.topics()) {
             for (MirrorPartitionDescription partition : topic.partitions()) {
                 if (partition.lag() != 0) {
                     continue;
                 }
                 SimSourceLog log =
                         world.source.known.get(topic.topicId()).partitions.get(partition.partition());
-                long atMs = world.sim.nowMs() - partition.measuredAgoMs();
+                long atMs = requestedAtMs - partition.measuredAgoMs();
                 Map.Entry<Long, Long> end = ends.get(log).lowerEntry(atMs);
                 if (end != null
                         && !log.understated.contains(partition.sourceOffset())

@@ -117,14 +117,26 @@ final class Sim {
     final class SimExecutor implements MirrorExecutor {
         final int life = ++lives;
         private boolean alive = true;
+        private long pausedUntilMs;
 
         void crash() {
             alive = false;
         }
 
+        /** Tasks that become due meanwhile run afterwards, in their order. */
+        void pause(long durationMs) {
+            pausedUntilMs = Math.max(pausedUntilMs, nowMs + durationMs);
+        }
+
+        boolean isRunning() {
+            return alive && nowMs >= pausedUntilMs;
+        }
+
         private Runnable turn(Runnable action) {
             return () -> {
-                if (alive) {
+                if (alive && nowMs < pausedUntilMs) {
+                    Sim.this.after(pausedUntilMs - nowMs, turn(action));
+                } else if (alive) {
                     acting = this;
                     try {
                         action.run();

@@ -50,6 +50,9 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
     /** Processes that have died. */
     int lives;
 
+    /** Whether several nodes change the metadata, which then applies the rules that guard against stale ones. */
+    boolean replicated;
+
     private long index;
     private final Sim sim;
     private final SimSource source;
@@ -138,8 +141,13 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
         CompletableFuture<T> future = new CompletableFuture<>();
         log.loopFreeAt = Math.max(log.loopFreeAt, sim.nowMs() + sim.latency(5));
         int life = lives;
+        int tenure = log.tenure;
         sim.after(log.loopFreeAt - sim.nowMs(), () -> {
             if (life != lives) {
+                return;
+            }
+            if (tenure != log.tenure) {
+                future.completeExceptionally(new IllegalStateException("the partition's leader has changed"));
                 return;
             }
             auditor.touched(partition);
@@ -161,7 +169,7 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
     }
 
     /** Followers fetch what they lack, one sooner, one later. */
-    private void followSoon(SimLog log) {
+    void followSoon(SimLog log) {
         for (SimLog.Follower follower : log.followers) {
             if (!follower.fetching && !follower.down) {
                 follower.fetching = true;
@@ -220,7 +228,10 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
     }
 
     private Position at(MirrorPartition partition) {
-        SimLog log = logs.get(partition);
+        return positionOf(logs.get(partition));
+    }
+
+    static Position positionOf(SimLog log) {
         int lastEpoch =
                 log.batches.isEmpty() ? -1 : log.batches.lastEntry().getValue().epoch();
         return new Position(log.start, log.end, log.highWatermark(), lastEpoch, log.leaderEpoch, 0);
@@ -511,10 +522,7 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
                 future.completeExceptionally(new IllegalStateException("not stored"));
                 return;
             }
-            LastPosition stored = positions.merge(
-                    List.of(sourceClusterId, topicId, partition),
-                    position,
-                    (before, given) -> before.stopId() < given.stopId() ? given : before);
+            LastPosition stored = storePosition(sourceClusterId, topicId, partition, position);
             if (sim.chance(trouble)) {
                 future.completeExceptionally(new IllegalStateException("outcome unknown"));
             } else {
@@ -532,15 +540,26 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
                 future.completeExceptionally(new IllegalStateException("not stored"));
                 return;
             }
-            positions.replaceAll(
-                    (key, at) -> key.subList(1, 3).equals(List.of(topicId, partition)) ? at.lowered(endOffset) : at);
-            cuts.merge(
-                    List.of(topicId, partition),
-                    Cuts.NONE.with(endOffset, sim.nowMs()),
-                    (before, first) -> before.with(endOffset, sim.nowMs()));
+            storeTruncation(topicId, partition, endOffset);
             future.complete(null);
         });
         return future;
+    }
+
+    LastPosition storePosition(String sourceClusterId, Uuid topicId, int partition, LastPosition position) {
+        return positions.merge(
+                List.of(sourceClusterId, topicId, partition),
+                position,
+                (before, given) -> before.stopId() < given.stopId() ? given : before);
+    }
+
+    void storeTruncation(Uuid topicId, int partition, long endOffset) {
+        positions.replaceAll(
+                (key, at) -> key.subList(1, 3).equals(List.of(topicId, partition)) ? at.lowered(endOffset) : at);
+        cuts.merge(
+                List.of(topicId, partition),
+                Cuts.NONE.with(endOffset, sim.nowMs()),
+                (before, first) -> before.with(endOffset, sim.nowMs()));
     }
 
     @Override
@@ -646,7 +665,7 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
         return change(() -> {
             boolean stopping = logs.keySet().stream()
                     .filter(id -> id.topic().equals(topic))
-                    .anyMatch(id -> states.get(id) == null || states.get(id).phase() != Phase.STOPPED);
+                    .anyMatch(id -> states.get(id) == null || states.get(id).phase() != Phase.STOPPED || (replicated && !logs.get(id).writable));
             if (stopping) {
                 throw new Refused((short) 10004, "its stop has not ended");
             }
@@ -684,6 +703,9 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
     public CompletionStage<LocalTopic> growMirrorTopic(String mirror, String topic, int partitions, int leaderEpoch) {
         return change(() -> {
             LocalTopic before = topics.get(topic);
+            if (replicated && (before.desired() == Desired.STOPPED || partitions <= before.partitions())) {
+                throw new Refused((short) 37, "the topic is stopped or has these partitions");
+            }
             LocalTopic made = with(before, before.desired(), partitions, before.desiredIndex(), before.permits());
             for (int p = before.partitions(); p < partitions; p++) {
                 addLog(made, p, leaderEpoch);
@@ -781,14 +803,9 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
                 future.completeExceptionally(new IllegalStateException("not proposed"));
                 return;
             }
-            PartitionState stored = new PartitionState(
-                    next.phase(),
-                    epoch + 1,
-                    next.previous(),
-                    next.retryAttempt(),
-                    next.errorMessage(),
-                    next.recoveryIndex());
+            PartitionState stored = withStateEpoch(next, epoch + 1);
             auditor.changed(partition, before, stored, newest != null && life != newest.life);
+            auditor.checkReplicas(partition, before, stored);
             states.put(partition, stored);
             if (sim.chance(journal)) {
                 future.completeExceptionally(new IllegalStateException("outcome unknown"));
@@ -803,6 +820,11 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
             }
         });
         return future;
+    }
+
+    static PartitionState withStateEpoch(PartitionState state, int epoch) {
+        return new PartitionState(
+                state.phase(), epoch, state.previous(), state.retryAttempt(), state.errorMessage(), state.recoveryIndex());
     }
 
     @Override

@@ -93,7 +93,10 @@ final class SimGroups implements LocalGroups {
 
     @Override
     public CompletionStage<Set<At>> commit(String group, Map<At, Change> changes) {
-        return later(() -> {
+        return later(() -> commitNow(group, changes));
+    }
+
+    Set<At> commitNow(String group, Map<At, Change> changes) {
             Standing before = ofPartitions(group, changes.keySet());
             Set<At> applied = new HashSet<>();
             changes.forEach((at, change) -> {
@@ -104,7 +107,6 @@ final class SimGroups implements LocalGroups {
                 }
             });
             return applied;
-        });
     }
 
     /** Simulated commits are durable at once, so this only takes time. */
@@ -123,8 +125,10 @@ final class SimGroups implements LocalGroups {
 
     @Override
     public CompletionStage<List<Rewound>> rewind(String topic, int partition, long toOffset, int leaderEpoch) {
-        return later(() -> {
-            At at = new At(topic, partition);
+        return later(() -> rewindNow(new At(topic, partition), toOffset, leaderEpoch));
+    }
+
+    List<Rewound> rewindNow(At at, long toOffset, int leaderEpoch) {
             List<Rewound> rewound = new ArrayList<>();
             groups.forEach((group, offsets) -> {
                 Committed before = offsets.get(at);
@@ -134,7 +138,6 @@ final class SimGroups implements LocalGroups {
                 }
             });
             return rewound;
-        });
     }
 
     @Override

@@ -36,6 +36,9 @@ final class SimLog {
     /** Life of the mirror whose append was the last. */
     int writer;
 
+    /** Changes with each election on a cluster. Work that a leader has queued ends with its tenure. */
+    int tenure;
+
     final List<Follower> followers = new ArrayList<>();
     private long highWatermark;
 

@@ -29,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** A source, a broker that mirrors it, and all that can happen to either; in one thread and with a clock that jumps. */
 class SimWorld {
-    private static final EngineOptions OPTIONS =
+    static final EngineOptions OPTIONS =
             new EngineOptions(2000, 2, RetryPolicy.DEFAULT, 4 * 1024 * 1024, 128 * 1024 * 1024);
 
     static final MirrorPeer.Directory NO_PEERS = (node, mirror, timeoutMs) -> {
@@ -140,6 +140,30 @@ class SimWorld {
     void beginAnew() {
         executor.post(mirror::close);
         startMirror();
+    }
+
+    /** Closes the mirror's connections to a broker of the source. */
+    void disconnect(int sourceNode) {
+        client.disconnect(sourceNode);
+    }
+
+    void checkDescription() {
+        claims.checkLags(describe(true), sim.nowMs());
+    }
+
+    /** What the engine reports about a partition, for the message of a failure. */
+    String diagnose(MirrorPartition id) {
+        return diagnose(mirror, id);
+    }
+
+    static String diagnose(Mirror mirror, MirrorPartition id) {
+        return mirror.leader()
+                .snapshot(List.of(id.topic()))
+                .all()
+                .filter(part -> part.id().equals(id))
+                .map(part -> part + ", leader " + mirror.source().leader(id.topic(), id.partition()))
+                .findFirst()
+                .orElse("unknown to the mirror");
     }
 
     void run(long ms) {

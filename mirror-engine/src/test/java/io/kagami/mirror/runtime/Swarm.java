@@ -16,6 +16,7 @@ import io.kagami.mirror.runtime.SimSourceLog.Batch;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -30,7 +32,7 @@ import org.apache.kafka.common.protocol.Errors;
  * Everything at once: a seed picks which troubles exist in its world and how often each comes, lets them happen, and in the end heals all and
  * expects that what can be copied is copied. A uniform mix would hide what only a few troubles together show.
  */
-final class Swarm {
+class Swarm {
     private static final int TROUBLES = 80;
     private static final int PAUSE_MAX_MS = 400;
     private static final long HEALED_MAX_MS = 120_000;
@@ -69,25 +71,32 @@ final class Swarm {
         REFUSE,
         MOVE_GROUP,
         DELETE_GROUP,
-        HUNG_DISK
+        HUNG_DISK,
+        CRASH_NODE,
+        PAUSE_NODE,
+        ISOLATE_NODE,
+        MOVE_LEADER,
+        MOVE_COORDINATOR
     }
 
     private final SimWorld world;
     private final Sim sim;
     private final SimSource source;
     private final SimBroker broker;
-    private final List<Trouble> troubles = new ArrayList<>();
-    private final Set<String> stopRequested = new HashSet<>();
+    final List<Trouble> troubles = new ArrayList<>();
+    final Set<String> stopRequested = new HashSet<>();
     private long deletedMs;
 
-    private Swarm(long seed, boolean tells) {
+    /** @param possible the seed picks among these */
+    Swarm(SimWorld world, Set<Trouble> possible, boolean tells) {
+        long seed = world.sim.seed;
         SplittableRandom choice = new SplittableRandom(seed);
-        world = new SimWorld(seed);
+        this.world = world;
         sim = world.sim;
         sim.tells = tells;
         source = world.source;
         broker = world.broker;
-        for (Trouble trouble : Trouble.values()) {
+        for (Trouble trouble : possible) {
             int weight = trouble == Trouble.PRODUCE ? 20 : choice.nextInt(3) == 0 ? 1 + choice.nextInt(10) : 0;
             for (int i = 0; i < weight; i++) {
                 troubles.add(trouble);
@@ -121,12 +130,18 @@ final class Swarm {
 
     /** Runs one seed; a failure tells the seed, the step and the last events. */
     static SimWorld run(long seed) {
+        Set<Trouble> possible = EnumSet.range(Trouble.PRODUCE, Trouble.HUNG_DISK);
+        return run(seed, tells -> new Swarm(new SimWorld(seed), possible, tells));
+    }
+
+    /** @param create is told whether to record events */
+    static SimWorld run(long seed, Function<Boolean, Swarm> create) {
         try {
-            Swarm swarm = new Swarm(seed, false);
+            Swarm swarm = create.apply(false);
             swarm.live();
             return swarm.world;
         } catch (RuntimeException | AssertionError first) {
-            Swarm again = new Swarm(seed, true);
+            Swarm again = create.apply(true);
             try {
                 again.live();
             } catch (RuntimeException | AssertionError e) {
@@ -155,7 +170,7 @@ final class Swarm {
         int drainAt = sim.random.nextInt(TROUBLES / 2, 3 * TROUBLES / 2);
         for (int i = 0; i < TROUBLES; i++) {
             world.run(sim.random.nextInt(PAUSE_MAX_MS));
-            world.claims.checkLags();
+            world.checkDescription();
             if (i == drainAt) {
                 drain("t" + sim.random.nextInt(2));
             }
@@ -211,7 +226,7 @@ final class Swarm {
         source.create(name, 1 + sim.random.nextInt(2));
     }
 
-    private void happen(Trouble trouble) {
+    void happen(Trouble trouble) {
         SimSourceLog log = source.topics.isEmpty() ? null : source.randomLog();
         int node = 1 + sim.random.nextInt(3);
         switch (trouble) {
@@ -223,23 +238,23 @@ final class Swarm {
             case SOURCE_BROKER -> {
                 if (!source.down.remove(node)) {
                     source.down.add(node);
-                    world.client.disconnect(node);
+                    world.disconnect(node);
                 }
             }
             case SOURCE_AWAY -> {
                 source.down.addAll(source.nodes.keySet());
-                source.nodes.keySet().forEach(world.client::disconnect);
+                source.nodes.keySet().forEach(world::disconnect);
                 world.run(sim.random.nextInt(60_000));
                 source.down.clear();
             }
-            case CUT -> world.client.disconnect(node);
+            case CUT -> world.disconnect(node);
             case NEW_TOPIC, DELETE_TOPIC, RECREATE_TOPIC -> topics(trouble);
             case IMPOSTOR -> {
                 source.impostor(!source.impostor && broker.pinned != null);
-                source.nodes.keySet().forEach(world.client::disconnect);
+                source.nodes.keySet().forEach(world::disconnect);
             }
             case QUOTA -> source.throttleMs = source.throttleMs > 0 ? 0 : sim.random.nextInt(3000);
-            case CRASH, FAIL_OVER, FOLLOWER, BEGIN_ANEW -> here(trouble);
+            case CRASH, FAIL_OVER, FOLLOWER, BEGIN_ANEW, CRASH_NODE, PAUSE_NODE, ISOLATE_NODE, MOVE_LEADER, MOVE_COORDINATOR -> here(trouble);
             case PAUSE, RESUME, STOP, START, RECOVER -> command(trouble, "t" + sim.random.nextInt(3));
             case ALLOW_UNCLEAN -> allowUnclean("t" + sim.random.nextInt(3), sim.chance(0.7));
             case WRITE_HERE, COMMIT_THERE, COMMIT_HERE -> clients(trouble);
@@ -294,7 +309,7 @@ final class Swarm {
             }
             case SOURCE_CRASH -> {
                 if (!compacted(log)) { // a cleaner could remove the only trace
-                    world.client.disconnect(log.leader);
+                    world.disconnect(log.leader);
                     log.crash(1 + sim.random.nextInt(4));
                     produce(log);
                 }
@@ -338,7 +353,7 @@ final class Swarm {
         }
     }
 
-    private void here(Trouble trouble) {
+    void here(Trouble trouble) {
         switch (trouble) {
             case CRASH -> world.crash(broker.brokers.isEmpty() && sim.chance(0.5));
             case FAIL_OVER -> world.failOver();
@@ -357,7 +372,7 @@ final class Swarm {
         }
     }
 
-    private void command(Trouble trouble, String topic) {
+    void command(Trouble trouble, String topic) {
         CompletableFuture<List<TopicResult>> answer = new CompletableFuture<>();
         MirrorCommands commands = world.mirror.commands();
         List<String> named = List.of(topic);
@@ -386,7 +401,7 @@ final class Swarm {
         });
     }
 
-    private Set<Permit> permits(Trouble trouble) {
+    Set<Permit> permits(Trouble trouble) {
         return switch (trouble) {
             case STOP -> sim.chance(0.6) ? Set.of(Permit.FORCE) : sim.chance(0.3) ? Set.of(Permit.DRAIN) : Set.of();
             case START, RECOVER ->
@@ -401,7 +416,7 @@ final class Swarm {
         return broker.topic(topic).map(LocalTopic::desired).orElse(null);
     }
 
-    private void allowUnclean(String topic, boolean allow) {
+    void allowUnclean(String topic, boolean allow) {
         Map<String, String> configs = new HashMap<>(broker.configs(topic));
         configs.put(ConfigRules.UNCLEAN_ELECTION, String.valueOf(allow));
         broker.configs.put(topic, configs);
@@ -441,7 +456,7 @@ final class Swarm {
     }
 
     /** No trouble goes on, and none comes any more. */
-    private void heal() {
+    void heal() {
         sim.tell(() -> "+ all is well again");
         source.impostor(false);
         source.down.clear();
@@ -456,7 +471,7 @@ final class Swarm {
                     log.zombie = null;
                     log.hidden = 0;
                 }));
-        source.nodes.keySet().forEach(world.client::disconnect);
+        source.nodes.keySet().forEach(world::disconnect);
         broker.journal = 0;
         broker.trouble = 0;
         broker.disk = 0;
@@ -478,13 +493,16 @@ final class Swarm {
             }
         }
         world.run(2000);
+        recoverAll(Set.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH));
+    }
+
+    void recoverAll(Set<Permit> permits) {
         MirrorCommands commands = world.mirror.commands();
-        Set<Permit> permits = Set.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH);
         world.executor.post(() -> commands.recover(List.of("all"), List.of(), permits, new CompletableFuture<>()));
     }
 
     /** Null, or what is not as it should be in the end. */
-    private String problem() {
+    String problem() {
         for (LocalTopic topic : broker.topics.values()) {
             SimSource.SimTopic there = source.topics.get(topic.name());
             boolean same = there != null && there.id.equals(topic.sourceTopicId());
@@ -503,23 +521,11 @@ final class Swarm {
                 }
                 String lacks = expected == Phase.MIRRORING ? difference(id, there.partitions.get(p), log) : null;
                 if (lacks != null) {
-                    return id + " " + lacks + ", " + working(id);
+                    return id + " " + lacks + ", " + world.diagnose(id);
                 }
             }
         }
         return broker.topics.isEmpty() ? "nothing is mirrored" : null;
-    }
-
-    /** What the engine says that it is at. */
-    private String working(MirrorPartition id) {
-        return world.mirror
-                .leader()
-                .snapshot(List.of(id.topic()))
-                .all()
-                .filter(part -> part.id().equals(id))
-                .map(part -> part + ", leader " + world.mirror.source().leader(id.topic(), id.partition()))
-                .findFirst()
-                .orElse("unknown to the mirror");
     }
 
     private String difference(MirrorPartition id, SimSourceLog there, SimLog here) {
