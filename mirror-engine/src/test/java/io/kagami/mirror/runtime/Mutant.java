@@ -28,9 +28,9 @@ import javax.tools.ToolProvider;
  * The mirror with a fault put into its sources, compiled and loaded beside the real one: so no switch for it is in the product.
  *
  * @param promise what the {@link Auditor}, or the simulated broker, must say of it
- * @param seed of {@link Swarm} that finds it
+ * @param seed of the simulation that finds it
  */
-record Mutant(String name, String promise, long seed, List<Edit> edits) {
+record Mutant(String name, String promise, Class<? extends Swarm> simulation, long seed, List<Edit> edits) {
     private static final List<String> PACKAGES = List.of("io.kagami.mirror.", "io.kagami.log.core.");
     private static final List<Path> ROOTS = List.of(
             Path.of("src/main/java"), Path.of("src/test/java"), Path.of("..", "log-storage", "src", "main", "java"));
@@ -53,7 +53,7 @@ record Mutant(String name, String promise, long seed, List<Edit> edits) {
     /** {@link Swarm#run} with the fault in. */
     Method swarm() {
         try {
-            Method run = new Beside(compiled()).loadClass(Swarm.class.getName()).getDeclaredMethod("run", long.class);
+            Method run = new Beside(compiled()).loadClass(simulation.getName()).getDeclaredMethod("run", long.class);
             run.setAccessible(true);
             return run;
         } catch (ReflectiveOperationException e) {

@@ -194,10 +194,42 @@ class MutantTest {
                     "E, epochs",
                     1,
                     in("mirror/runtime/SimBroker", "Math.max(log.leaderEpoch, epoch)", "epoch"),
-                    in("mirror/core/EpochFence", "Math.max(lastBatchEpoch, localEpoch)", "lastBatchEpoch")));
+                    in("mirror/core/EpochFence", "Math.max(lastBatchEpoch, localEpoch)", "lastBatchEpoch")),
+            onCluster(
+                    "the partitions of a silent leader are omitted",
+                    "U, a partition",
+                    1,
+                    in(
+                            "mirror/runtime/RoutedLeaders",
+                            "for (MirrorPartition id : response.partitions()) {",
+                            "for (MirrorPartition id : reported.keySet()) {")),
+            onCluster(
+                    "a receipt is written from incomplete reports",
+                    "1, each stop",
+                    1,
+                    in("mirror/coordinator/Receipts", "reports.size() == topic.partitions()", "true")),
+            onCluster(
+                    "a lifecycle survives a new tenure",
+                    "P, when",
+                    1,
+                    in("mirror/leader/MirrorLeader", "part.tenure() != tenure", "false")),
+            onCluster(
+                    "group commits are not fenced by the leader epoch",
+                    "F, a rewind",
+                    1,
+                    in("mirror/leader/FencedCommits", "log.leaderEpoch());", "Integer.MAX_VALUE);")),
+            onCluster(
+                    "a former leader rewinds groups",
+                    "F, a rewind",
+                    1,
+                    in("mirror/runtime/NodeGroups", ".node() != node.id", ".node() < -1")));
 
     private static Mutant mutant(String name, String promise, long seed, Edit... edits) {
-        return new Mutant(name, promise, seed, List.of(edits));
+        return new Mutant(name, promise, Swarm.class, seed, List.of(edits));
+    }
+
+    private static Mutant onCluster(String name, String promise, long seed, Edit... edits) {
+        return new Mutant(name, promise, ClusterSwarm.class, seed, List.of(edits));
     }
 
     private static Edit in(String type, String was, String is) {
