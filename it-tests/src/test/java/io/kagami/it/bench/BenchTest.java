@@ -138,6 +138,12 @@ class BenchTest {
         assertThatThrownBy(() -> names("--rows", "nothing")).hasMessageContaining("nothing");
     }
 
+    @Test
+    void anExactNameChoosesOnlyThatRow() {
+        assertThat(names("--rows", "lag-2000")).containsExactly("lag-2000");
+        assertThat(names("--rows", "lag-200")).containsExactly("lag-2000", "lag-20000");
+    }
+
     private List<String> names(String... args) {
         return Catalogue.choose(options(args)).stream().map(Row::name).toList();
     }

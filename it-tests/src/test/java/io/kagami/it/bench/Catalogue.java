@@ -41,13 +41,17 @@ final class Catalogue {
         rows.add(new PacedRow(PACED_RATE));
         rows.add(new PacedRow(FAST_RATE));
         rows.add(new ClusterRow());
+        rows.add(new ClusterCatchUpRow());
+        rows.add(new ClusterResumeRow());
+        rows.add(new StopRow(1_000, true));
+        rows.add(new StopRow(10_000, true));
         rows.add(new ConnectionsRow());
         rows.add(new StartRow());
         for (int partitions : List.of(100, 1_000, 10_000)) {
             rows.add(new ScaleRow(partitions, true));
         }
-        rows.add(new StopRow(1_000));
-        rows.add(new StopRow(10_000));
+        rows.add(new StopRow(1_000, false));
+        rows.add(new StopRow(10_000, false));
         rows.add(new GroupsRow(10_000));
         rows.add(new ReloadRow(1_000_000));
         return rows;
@@ -57,12 +61,7 @@ final class Catalogue {
     static List<Row> choose(Options options) {
         List<Row> chosen = new ArrayList<>();
         for (String wanted : options.rows()) {
-            List<Row> matching = all().stream()
-                    .filter(row -> wanted.equals("all")
-                            || (wanted.equals("targets")
-                                    ? row.ofTargets()
-                                    : row.name().startsWith(wanted)))
-                    .toList();
+            List<Row> matching = matching(wanted);
             if (matching.isEmpty()) {
                 throw new IllegalArgumentException("no row's name begins with " + wanted + "; --list prints them");
             }
@@ -73,5 +72,18 @@ final class Catalogue {
         chosen.removeIf(row ->
                 !options.partitions().isEmpty() && row.traits().stream().noneMatch(options.partitions()::contains));
         return chosen;
+    }
+
+    /** The exact name of a row selects only that row, even if it is the beginning of another row's name. */
+    private static List<Row> matching(String wanted) {
+        List<Row> all = all();
+        boolean exact = all.stream().anyMatch(row -> row.name().equals(wanted));
+        return all.stream()
+                .filter(row -> switch (wanted) {
+                    case "all" -> true;
+                    case "targets" -> row.ofTargets();
+                    default -> exact ? row.name().equals(wanted) : row.name().startsWith(wanted);
+                })
+                .toList();
     }
 }

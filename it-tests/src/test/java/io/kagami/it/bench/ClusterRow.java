@@ -1,6 +1,5 @@
 package io.kagami.it.bench;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -36,6 +35,7 @@ record ClusterRow() implements Row {
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         long records = lab.options().brokerRecords();
         int recordBytes = lab.options().recordBytes();
+        lab.quiet();
         try (Trio cluster = Trio.start(system, lab);
                 KafkaProducer<byte[], byte[]> producer = Payloads.producer(
                         cluster.bootstrap(),
@@ -47,17 +47,6 @@ record ClusterRow() implements Row {
                                 ProducerConfig.LINGER_MS_CONFIG,
                                 5));
                 Admin admin = cluster.admin()) {
-            Wait.until(
-                    "three brokers are active",
-                    Duration.ofMinutes(1),
-                    Duration.ofMillis(100),
-                    () -> admin.describeCluster()
-                                    .nodes()
-                                    .toCompletionStage()
-                                    .toCompletableFuture()
-                                    .join()
-                                    .size()
-                            == Trio.NODES);
             cluster.create(new NewTopic("replicated", Pair.PARTITIONS, (short) Trio.NODES));
             Payloads.send(producer, "replicated", Pair.PARTITIONS, Math.min(WARM_RECORDS, records), recordBytes);
             Machine.settle();
@@ -84,11 +73,8 @@ record ClusterRow() implements Row {
                 .findFirst()
                 .orElseThrow()
                 .partition();
-        ProcessHandle process =
-                ProcessHandle.of(cluster.pid().applyAsLong(victim)).orElseThrow();
         long began = System.nanoTime();
-        process.destroyForcibly();
-        process.onExit().get();
+        cluster.kill(victim);
         producer.send(new ProducerRecord<>("replicated", partition, null, new byte[1]))
                 .get(1, TimeUnit.MINUTES);
         return Wait.secondsSince(began);

@@ -156,9 +156,14 @@ final class KagamiServer implements AutoCloseable {
 
     /** @param source the client configuration for the source */
     void mirror(Map<String, String> source, String topics) {
+        mirror(bootstrap(), source, topics);
+    }
+
+    /** @param destination the bootstrap servers of a Kagami node or cluster */
+    static void mirror(String destination, Map<String, String> source, String topics) {
         Map<String, String> config = new LinkedHashMap<>(source);
         config.put("topics.include", topics);
-        try (Wire wire = wire()) {
+        try (Wire wire = wire(destination)) {
             MirrorResponse response = wire.mirrors(
                     PrivateApi.CREATE_CLUSTER_MIRROR,
                     new CreateClusterMirrorRequest("bench", config),
@@ -190,12 +195,16 @@ final class KagamiServer implements AutoCloseable {
     /** Speaks to Apache Kafka as well. */
     static Wire wire(String bootstrap) {
         ClientOptions client = new ClientOptions(
-                List.of(bootstrap), "bench", Duration.ofMinutes(1), Duration.ofSeconds(10), -1, FRAME_MAX);
+                List.of(bootstrap.split(",")), "bench", Duration.ofMinutes(2), Duration.ofSeconds(10), -1, FRAME_MAX);
         return new Wire(new NettyClusterClient(client, Transports.newGroup(1, "bench")), client, null);
     }
 
     /** The directory of its metadata log. */
     Path metadata() {
+        return metadata(dir);
+    }
+
+    static Path metadata(Path dir) {
         return dir.resolve("data/cluster_metadata");
     }
 

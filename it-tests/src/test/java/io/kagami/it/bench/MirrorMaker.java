@@ -51,6 +51,15 @@ public final class MirrorMaker implements AutoCloseable {
         return start(dir, source.get("bootstrap.servers"), destination, topics, more);
     }
 
+    /** Starts it tuned and without compression. It creates the mirrored topics with that replication factor and produces with acks=all. */
+    static MirrorMaker startReplicated(Path dir, String source, String destination, String topics, int replicas)
+            throws IOException {
+        Map<String, String> more = new LinkedHashMap<>(TUNED);
+        more.put("replication.factor", Integer.toString(replicas));
+        more.put("dst.producer.acks", "all");
+        return start(dir, source, destination, topics, more);
+    }
+
     /**
      * Starts it.
      *

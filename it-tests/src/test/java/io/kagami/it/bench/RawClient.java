@@ -95,7 +95,7 @@ final class RawClient implements AutoCloseable {
     }
 
     /** Of topics of the same number of partitions, one after the other, in one request. */
-    private long[] ends(List<String> topics, int partitions) throws IOException {
+    long[] ends(List<String> topics, int partitions) throws IOException {
         int topicBytes = topics.stream().mapToInt(String::length).sum() + topics.size() * (Short.BYTES + Integer.BYTES);
         int room = HEAD_BYTES + topicBytes + topics.size() * partitions * (Integer.BYTES + Long.BYTES);
         if (request.capacity() < room) {

@@ -7,16 +7,20 @@ import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -26,16 +30,25 @@ import org.apache.kafka.common.message.ProduceResponseData;
 /**
  * A failover of many partitions at once: all that is mirrored is stopped with one command while the source is dead, until a client has written
  * to every partition.
+ *
+ * @param replicated on three nodes with three replicas; otherwise on one node
  */
-record StopRow(int mirrorPartitions) implements Row {
+record StopRow(int mirrorPartitions, boolean replicated) implements Row {
     private static final int PER_TOPIC = 2;
     private static final int TOPICS_PER_REQUEST = 500;
     private static final int PRODUCE_VERSION = 8;
     private static final Duration PATIENCE = Duration.ofMinutes(12);
 
+    /** @param metadata the directory of the metadata log of one node */
+    private record Destination(String bootstrap, List<Integer> ports, List<Long> pids, Path metadata) {
+        double cpuSeconds() {
+            return pids.stream().mapToDouble(ProcessUse::cpuSeconds).sum();
+        }
+    }
+
     @Override
     public String name() {
-        return "stop-" + mirrorPartitions;
+        return (replicated ? "cluster-stop-" : "stop-") + mirrorPartitions;
     }
 
     @Override
@@ -58,39 +71,50 @@ record StopRow(int mirrorPartitions) implements Row {
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         lab.quiet();
         Machine.settle();
-        try (KagamiServer server = KagamiServer.start(lab.dir("kagami"), lab.options(), name() + "-" + run)) {
-            try (FakeSource source = FakeSource.start(lab.options().recordBytes())) {
-                for (String topic : topics()) {
-                    source.create(topic, PER_TOPIC);
-                    IntStream.range(0, PER_TOPIC).forEach(p -> source.append(topic, p));
-                }
-                server.mirror(source.bootstrap(), "many-.*");
-                awaitAll(server);
-                // what mirroring wrote goes to the disk before, not with the stop
-                Machine.settle();
+        if (replicated) {
+            try (Trio cluster = Trio.start(system, lab)) {
+                Path metadata = KagamiServer.metadata(Trio.dir(lab, 1));
+                return measure(new Destination(cluster.bootstrap(), cluster.ports(), cluster.pids(), metadata), lab);
             }
-            return stop(server);
+        }
+        try (KagamiServer server = KagamiServer.start(lab.dir("kagami"), lab.options(), name() + "-" + run)) {
+            return measure(
+                    new Destination(
+                            server.bootstrap(), List.of(server.port()), List.of(server.pid()), server.metadata()),
+                    lab);
         }
     }
 
-    private void awaitAll(KagamiServer server) throws IOException {
+    private Map<String, Double> measure(Destination destination, Lab lab) throws IOException {
         List<String> topics = topics();
-        try (RawClient client = new RawClient(server.port())) {
-            Wait.until("all is mirrored", PATIENCE, Duration.ofMillis(200), () -> {
-                try {
-                    return client.count(topics, PER_TOPIC) == mirrorPartitions;
-                } catch (IOException e) {
-                    throw new IllegalStateException("the mirror cannot be asked", e);
-                }
-            });
+        double mirrored;
+        try (FakeSource source = FakeSource.start(lab.options().recordBytes());
+                HighWatermarks watermarks = HighWatermarks.connect(destination.ports())) {
+            for (String topic : topics) {
+                source.create(topic, PER_TOPIC);
+                IntStream.range(0, PER_TOPIC).forEach(p -> source.append(topic, p));
+            }
+            long began = System.nanoTime();
+            KagamiServer.mirror(destination.bootstrap(), Map.of("bootstrap.servers", source.bootstrap()), "many-.*");
+            Wait.until(
+                    "all is mirrored",
+                    PATIENCE,
+                    Duration.ofMillis(200L * destination.ports().size()),
+                    () -> watermarks.sum(topics, PER_TOPIC) == mirrorPartitions);
+            mirrored = Wait.secondsSince(began);
+            // what mirroring wrote goes to the disk before, not with the stop
+            Machine.settle();
         }
+        Map<String, Double> figures = stop(destination);
+        figures.put("all mirrored s", mirrored);
+        return figures;
     }
 
-    private Map<String, Double> stop(KagamiServer server) {
+    private Map<String, Double> stop(Destination destination) {
         Map<String, Double> figures = new LinkedHashMap<>();
-        double cpu = ProcessUse.cpuSeconds(server.pid());
+        double cpu = destination.cpuSeconds();
         long began = System.nanoTime();
-        try (Wire wire = server.wire()) {
+        try (Wire wire = KagamiServer.wire(destination.bootstrap())) {
             boolean all = false;
             // an answer comes after half a minute at the latest, and says what is left
             while (!all) {
@@ -109,39 +133,53 @@ record StopRow(int mirrorPartitions) implements Row {
             write(wire);
             figures.put("written to after s", Wait.secondsSince(began));
         }
-        figures.put("CPU s", ProcessUse.cpuSeconds(server.pid()) - cpu);
-        figures.put("metadata records", (double) metadataRecords(server));
-        figures.put("peak RSS MiB", ProcessUse.peakMiB(server.pid()));
+        figures.put("CPU s", destination.cpuSeconds() - cpu);
+        figures.put("metadata records", (double) metadataRecords(destination.metadata()));
+        figures.put(replicated ? Trio.NODE_RSS : "peak RSS MiB", Trio.largestPeakMiB(destination.pids()));
         return figures;
     }
 
-    /** One record into every partition. */
+    /** One record into every partition, with acks=all. */
     private void write(Wire wire) {
-        wire.metadata(List.of());
-        ByteBuffer batch =
-                new BatchBuilder(Codec.NONE).append(1, null, new byte[10]).build();
+        ClusterMetadata metadata = wire.metadata(null);
         List<String> topics = topics();
         for (int from = 0; from < topics.size(); from += TOPICS_PER_REQUEST) {
-            ProduceRequestData request =
-                    new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000);
-            for (String topic : topics.subList(from, Math.min(topics.size(), from + TOPICS_PER_REQUEST))) {
-                List<PartitionProduceData> data = new ArrayList<>();
-                for (int p = 0; p < PER_TOPIC; p++) {
-                    data.add(new PartitionProduceData().setIndex(p).setRecords(RecordBatches.toRecords(batch)));
-                }
-                request.topicData().add(new TopicProduceData().setName(topic).setPartitionData(data));
-            }
-            wire.read(wire.connection(1).send(request, PRODUCE_VERSION), reply -> {
+            List<CompletableFuture<Reply>> replies = new ArrayList<>();
+            requests(metadata, topics.subList(from, Math.min(topics.size(), from + TOPICS_PER_REQUEST)))
+                    .forEach((leader, request) ->
+                            replies.add(wire.connection(leader).send(request, PRODUCE_VERSION)));
+            replies.forEach(pending -> wire.read(pending, reply -> {
                 ((ProduceResponseData) reply.body()).responses().forEach(topic -> topic.partitionResponses()
                         .forEach(p -> wire.check(p.errorCode(), p.errorMessage(), "Writing to " + topic.name())));
                 return null;
-            });
+            }));
         }
     }
 
+    /** One request for each leader. */
+    private static Map<Integer, ProduceRequestData> requests(ClusterMetadata metadata, List<String> topics) {
+        ByteBuffer batch =
+                new BatchBuilder(Codec.NONE).append(1, null, new byte[10]).build();
+        Map<Integer, ProduceRequestData> requests = new LinkedHashMap<>();
+        for (String topic : topics) {
+            Map<Integer, List<PartitionProduceData>> byLeader = new LinkedHashMap<>();
+            for (ClusterMetadata.PartitionInfo partition : metadata.topics().get(topic).partitions()) {
+                byLeader.computeIfAbsent(partition.leader(), leader -> new ArrayList<>())
+                        .add(new PartitionProduceData()
+                                .setIndex(partition.partition())
+                                .setRecords(RecordBatches.toRecords(batch)));
+            }
+            byLeader.forEach((leader, data) -> requests.computeIfAbsent(
+                            leader, id -> new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000))
+                    .topicData()
+                    .add(new TopicProduceData().setName(topic).setPartitionData(data)));
+        }
+        return requests;
+    }
+
     /** From the record of the stop on; nothing else changes the metadata meanwhile. */
-    private static long metadataRecords(KagamiServer server) {
-        ClusterState state = ClusterReader.read(server.metadata());
+    private static long metadataRecords(Path metadata) {
+        ClusterState state = ClusterReader.read(metadata);
         long stop = state.topics().values().stream()
                 .mapToLong(TopicImage::desiredIndex)
                 .max()

@@ -32,6 +32,7 @@ final class Targets {
     private static final String MANY = "scale-10000";
     private static final String STOP_SOME = "stop-1000";
     private static final String STOP_MANY = "stop-10000";
+    private static final String CLUSTER_STOP = "cluster-stop-1000";
     private static final String GROUPS = "groups-10000";
 
     private static final double LONG_COPY_GIB = 4;
@@ -108,6 +109,9 @@ final class Targets {
                 RAW,
                 PACED,
                 ClusterRow.NAME,
+                ClusterCatchUpRow.NAME,
+                ClusterResumeRow.NAME,
+                CLUSTER_STOP,
                 LAG_SLOW,
                 LAG_FAST,
                 TOPICS,
@@ -249,6 +253,12 @@ final class Targets {
         all.add(times(row + " CPU against kafka", Side.AT_MOST, 0.9, 0.5, row, "broker CPU s/GiB", Systems.KAFKA));
         all.add(times(row + " RSS against kafka", Side.AT_MOST, 0.5, 0.25, row, "peak RSS MiB", Systems.KAFKA));
         all.add(times(row + " outage against kafka", Side.AT_MOST, 1, 0.3, row, ClusterRow.OUTAGE, Systems.KAFKA));
+        String catchUp = ClusterCatchUpRow.NAME;
+        all.add(times(catchUp + " MB/s against mm2", Side.AT_LEAST, 3, 6, catchUp, "MB/s", Systems.MM2));
+        all.add(plain(catchUp + " peak RSS of a node", Side.AT_MOST, 384, 384, " MiB", catchUp, Trio.NODE_RSS));
+        String resume = ClusterResumeRow.NAME;
+        all.add(plain(resume + " after a kill", Side.AT_MOST, 10, 10, " s", resume, ClusterResumeRow.RESUMED));
+        all.add(plain(CLUSTER_STOP + " all written to", Side.AT_MOST, 10, 10, " s", CLUSTER_STOP, "written to after s"));
     }
 
     private static void sizes(List<Target> all) {

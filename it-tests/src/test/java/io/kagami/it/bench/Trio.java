@@ -3,37 +3,61 @@ package io.kagami.it.bench;
 import io.kagami.cli.demo.ForkedKafka;
 import io.kagami.it.Ports;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.IntToLongFunction;
 import java.util.function.LongToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.KafkaFuture;
 
-/** A new cluster of three nodes of Kagami or Apache Kafka. All are brokers and controllers, with default timeouts. */
-record Trio(String bootstrap, IntToLongFunction pid, Stop stop) implements AutoCloseable {
+/** A new cluster of three nodes of Kagami or Apache Kafka. All are brokers and controllers, with default timeouts and a minimum ISR of two. */
+record Trio(List<Integer> ports, List<Long> pids, Stop stop) implements AutoCloseable {
     static final int NODES = 3;
+    static final String NODE_RSS = "peak RSS of a node MiB";
 
     interface Stop {
         void run() throws IOException;
     }
 
+    /** Returns when all three brokers are active. */
     static Trio start(String system, Lab lab) throws IOException {
-        lab.quiet();
-        return system.equals(Systems.KAGAMI) ? kagami(lab) : kafka(lab);
+        Trio cluster = system.equals(Systems.KAGAMI) ? kagami(lab) : kafka(lab);
+        try (Admin admin = cluster.admin()) {
+            Wait.until(
+                    "three brokers are active",
+                    Duration.ofMinutes(1),
+                    Duration.ofMillis(100),
+                    () -> join(admin.describeCluster().nodes()).size() == NODES);
+        } catch (RuntimeException e) {
+            cluster.close();
+            throw e;
+        }
+        return cluster;
+    }
+
+    /** The directory of a Kagami node. */
+    static Path dir(Lab lab, int node) {
+        return lab.dir("kagami-node-" + node);
     }
 
     private static Trio kafka(Lab lab) throws IOException {
+        Map<String, String> config = new HashMap<>(Lab.everyBroker());
+        config.put("min.insync.replicas", "2");
         ForkedKafka kafka = ForkedKafka.start(new ForkedKafka.Options(
                 Lab.KAFKA_VERSION,
                 NODES,
                 Directories.fresh(lab.dir("kafka-cluster")),
-                Lab.everyBroker(),
+                config,
                 Lab.KAFKA_HEAP));
-        return new Trio(kafka.bootstrap(), node -> kafka.process(node).pid(), () -> {
+        List<Integer> nodes = IntStream.rangeClosed(1, NODES).boxed().toList();
+        List<Long> pids = nodes.stream().map(node -> kafka.process(node).pid()).toList();
+        return new Trio(nodes.stream().map(kafka::port).toList(), pids, () -> {
             IntStream.rangeClosed(1, NODES).filter(kafka::running).forEach(kafka::kill);
             kafka.close();
             Directories.remove(lab.dir("kafka-cluster"));
@@ -50,7 +74,7 @@ record Trio(String bootstrap, IntToLongFunction pid, Stop stop) implements AutoC
         List<KagamiServer> nodes = new ArrayList<>();
         for (int id = 1; id <= NODES; id++) {
             nodes.add(KagamiServer.spawned(
-                    lab.dir("kagami-node-" + id),
+                    dir(lab, id),
                     lab.options(),
                     "node-" + id,
                     lab.options().heap(),
@@ -62,42 +86,66 @@ record Trio(String bootstrap, IntToLongFunction pid, Stop stop) implements AutoC
                             "controller.listener.names",
                             "CONTROLLER",
                             "controller.quorum.voters",
-                            voters)));
+                            voters,
+"default.replication.factor",
+Integer.toString(NODES),
+"min.insync.replicas",
+"2")));
         }
         for (KagamiServer node : nodes) {
             node.awaitServing();
             node.awaitClassDataArchive();
         }
         return new Trio(
-                nodes.stream().map(KagamiServer::bootstrap).collect(Collectors.joining(",")),
-                node -> nodes.get(node - 1).pid(),
+                nodes.stream().map(KagamiServer::port).toList(),
+                nodes.stream().map(KagamiServer::pid).toList(),
                 () -> {
-                    nodes.forEach(node -> kill(node.pid()));
+                    nodes.forEach(node -> ProcessHandle.of(node.pid()).ifPresent(ProcessHandle::destroyForcibly));
                     for (KagamiServer node : nodes) {
                         node.close();
                     }
                 });
     }
 
-    private static void kill(long pid) {
-        ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
+    /** Sends SIGKILL and waits until the process has ended. */
+    void kill(int node) {
+        ProcessHandle process = ProcessHandle.of(pids.get(node - 1)).orElseThrow();
+        process.destroyForcibly();
+        Wait.until("node " + node + " has ended", Duration.ofMinutes(1), Duration.ofMillis(1), () -> !process.isAlive());
+    }
+
+    String bootstrap() {
+        return ports.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
     }
 
     Admin admin() {
-        return Admin.create(Map.of("bootstrap.servers", bootstrap));
+        return Admin.create(Map.of("bootstrap.servers", bootstrap()));
     }
 
-    /** With a minimum ISR of two. */
     void create(NewTopic topic) throws InterruptedException {
-        Payloads.create(bootstrap, topic.configs(Map.of("min.insync.replicas", "2")));
+        Payloads.create(bootstrap(), topic);
+    }
+
+    int smallestIsr(String topic) {
+        try (Admin admin = admin()) {
+            return join(admin.describeTopics(List.of(topic)).allTopicNames()).get(topic).partitions().stream()
+                    .mapToInt(partition -> partition.isr().size())
+                    .min()
+                    .orElseThrow();
+        }
     }
 
     /** Adds up a figure of the three processes. */
     double sum(LongToDoubleFunction figure) {
-        return IntStream.rangeClosed(1, NODES)
-                .mapToLong(pid)
-                .mapToDouble(figure)
-                .sum();
+        return pids.stream().mapToDouble(figure::applyAsDouble).sum();
+    }
+
+    static double largestPeakMiB(List<Long> pids) {
+        return pids.stream().mapToDouble(ProcessUse::peakMiB).max().orElseThrow();
+    }
+
+    private static <T> T join(KafkaFuture<T> future) {
+        return future.toCompletionStage().toCompletableFuture().join();
     }
 
     @Override
