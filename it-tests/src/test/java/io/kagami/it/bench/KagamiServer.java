@@ -201,10 +201,6 @@ final class KagamiServer implements AutoCloseable {
 
     /** The directory of its metadata log. */
     Path metadata() {
-        return metadata(dir);
-    }
-
-    static Path metadata(Path dir) {
         return dir.resolve("data/cluster_metadata");
     }
 

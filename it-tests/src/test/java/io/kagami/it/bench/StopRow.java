@@ -14,7 +14,6 @@ import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -39,8 +38,7 @@ record StopRow(int mirrorPartitions, boolean replicated) implements Row {
     private static final int PRODUCE_VERSION = 8;
     private static final Duration PATIENCE = Duration.ofMinutes(12);
 
-    /** @param metadata the directory of the metadata log of one node */
-    private record Destination(String bootstrap, List<Integer> ports, List<Long> pids, Path metadata) {
+    private record Destination(String bootstrap, List<Integer> ports, List<Long> pids) {
         double cpuSeconds() {
             return pids.stream().mapToDouble(ProcessUse::cpuSeconds).sum();
         }
@@ -73,15 +71,14 @@ record StopRow(int mirrorPartitions, boolean replicated) implements Row {
         Machine.settle();
         if (replicated) {
             try (Trio cluster = Trio.start(system, lab)) {
-                Path metadata = KagamiServer.metadata(Trio.dir(lab, 1));
-                return measure(new Destination(cluster.bootstrap(), cluster.ports(), cluster.pids(), metadata), lab);
+                return measure(new Destination(cluster.bootstrap(), cluster.ports(), cluster.pids()), lab);
             }
         }
         try (KagamiServer server = KagamiServer.start(lab.dir("kagami"), lab.options(), name() + "-" + run)) {
-            return measure(
-                    new Destination(
-                            server.bootstrap(), List.of(server.port()), List.of(server.pid()), server.metadata()),
-                    lab);
+            Map<String, Double> figures =
+                    measure(new Destination(server.bootstrap(), List.of(server.port()), List.of(server.pid())), lab);
+            figures.put("metadata records", (double) metadataRecords(server));
+            return figures;
         }
     }
 
@@ -134,7 +131,6 @@ record StopRow(int mirrorPartitions, boolean replicated) implements Row {
             figures.put("written to after s", Wait.secondsSince(began));
         }
         figures.put("CPU s", destination.cpuSeconds() - cpu);
-        figures.put("metadata records", (double) metadataRecords(destination.metadata()));
         figures.put(replicated ? Trio.NODE_RSS : "peak RSS MiB", Trio.largestPeakMiB(destination.pids()));
         return figures;
     }
@@ -178,8 +174,8 @@ record StopRow(int mirrorPartitions, boolean replicated) implements Row {
     }
 
     /** From the record of the stop on; nothing else changes the metadata meanwhile. */
-    private static long metadataRecords(Path metadata) {
-        ClusterState state = ClusterReader.read(metadata);
+    private static long metadataRecords(KagamiServer server) {
+        ClusterState state = ClusterReader.read(server.metadata());
         long stop = state.topics().values().stream()
                 .mapToLong(TopicImage::desiredIndex)
                 .max()

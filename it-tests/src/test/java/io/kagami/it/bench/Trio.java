@@ -3,7 +3,6 @@ package io.kagami.it.bench;
 import io.kagami.cli.demo.ForkedKafka;
 import io.kagami.it.Ports;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,11 +40,6 @@ record Trio(List<Integer> ports, List<Long> pids, Stop stop) implements AutoClos
         return cluster;
     }
 
-    /** The directory of a Kagami node. */
-    static Path dir(Lab lab, int node) {
-        return lab.dir("kagami-node-" + node);
-    }
-
     private static Trio kafka(Lab lab) throws IOException {
         Map<String, String> config = new HashMap<>(Lab.everyBroker());
         config.put("min.insync.replicas", "2");
@@ -74,7 +68,7 @@ record Trio(List<Integer> ports, List<Long> pids, Stop stop) implements AutoClos
         List<KagamiServer> nodes = new ArrayList<>();
         for (int id = 1; id <= NODES; id++) {
             nodes.add(KagamiServer.spawned(
-                    dir(lab, id),
+                    lab.dir("kagami-node-" + id),
                     lab.options(),
                     "node-" + id,
                     lab.options().heap(),
