@@ -25,9 +25,9 @@ import picocli.CommandLine.Spec;
         description = {
             "Mirror an Apache Kafka cluster and verify the copy byte for byte.",
             "Starts Apache Kafka and Kagami on 127.0.0.1, produces sample data, mirrors it and "
-                    + "compares every record batch. Both brokers run until you press Ctrl-C."
+                    + "compares every record batch. The brokers run until you press Ctrl-C."
         },
-        footer = {"  kagami demo --once", "  kagami demo --source kafka1:9093 --command-config client.properties"})
+        footer = {"  kagami demo --once", "  kagami demo --nodes 3", "  kagami demo --source kafka1:9093 --command-config client.properties"})
 final class DemoCommand implements Callable<Integer> {
     private static final int WATCH_EVERY_MS = 500;
 
@@ -42,6 +42,13 @@ final class DemoCommand implements Callable<Integer> {
             paramLabel = "FILE",
             description = "With --source: Kafka client properties with the TLS and SASL settings of that cluster.")
     private Path commandConfig;
+
+    @Option(
+            names = "--nodes",
+            paramLabel = "N",
+            description = "Kagami nodes: 1 (default) or 3. With 3 and without --source, the demo then kills a node and "
+                    + "the source, fails over, and continues a consumer group.")
+    private int nodes = 1;
 
     @Option(names = "--once", description = "Exit after the comparison, with code 0 if all partitions are identical.")
     private boolean once;
@@ -66,6 +73,9 @@ final class DemoCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        if (nodes != 1 && nodes != 3) {
+            throw new ParameterException(spec.commandLine(), "--nodes must be 1 or 3, not " + nodes);
+        }
         checkSource();
         String home = System.getProperty("kagami.home");
         if (home == null) {
@@ -77,7 +87,7 @@ final class DemoCommand implements Callable<Integer> {
         Path data = directory();
         String command = System.getProperty("kagami.command", "kagami");
         Demo demo =
-                new Demo(new Demo.Plan(source, commandConfig, security, data, Path.of(home), command, !once), screen);
+                new Demo(new Demo.Plan(source, commandConfig, security, data, Path.of(home), command, nodes, !once), screen);
         Ending ending = new Ending(demo, data);
         Runtime.getRuntime().addShutdownHook(new Thread(ending::onSignal, "end-demo"));
         try {
@@ -98,7 +108,8 @@ final class DemoCommand implements Callable<Integer> {
     }
 
     private void stay(Demo demo) {
-        screen.out().println("Mirroring continues. Press Ctrl-C to stop the demo.");
+        String state = demo.failedOver() ? "Two Kagami nodes keep running." : "Mirroring continues.";
+        screen.out().println(state + " Press Ctrl-C to stop the demo.");
         screen.out().flush();
         CountDownLatch never = new CountDownLatch(1);
         try {

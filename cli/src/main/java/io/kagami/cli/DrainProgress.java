@@ -32,18 +32,21 @@ final class DrainProgress {
     private static void print(CountDownLatch done, Screen screen, Supplier<Wire> connect, String mirror) {
         try {
             while (!done.await(INTERVAL_SECONDS, TimeUnit.SECONDS)) {
-                try (Wire wire = connect.get()) {
-                    MirrorRows.drains(MirrorsCommand.described(
-                                            wire,
-                                            new DescribeClusterMirrorsRequest(List.of(mirror), false, null, List.of()))
-                                    .get(0))
-                            .forEach(line -> screen.err().println(Printable.text(line)));
-                }
+                progress(connect, mirror).forEach(line -> screen.err().println(Printable.text(line)));
             }
-        } catch (Refused e) {
-            screen.err().println("Warning: cannot show the drain's progress: " + e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /** A drain outlasts the failure of a node, so one failed request does not end the output. */
+    private static List<String> progress(Supplier<Wire> connect, String mirror) {
+        try (Wire wire = connect.get()) {
+            DescribeClusterMirrorsRequest request =
+                    new DescribeClusterMirrorsRequest(List.of(mirror), false, null, List.of());
+            return MirrorRows.drains(MirrorsCommand.described(wire, request).get(0));
+        } catch (Refused e) {
+            return List.of("Warning: cannot show the drain's progress: " + e.getMessage());
         }
     }
 }

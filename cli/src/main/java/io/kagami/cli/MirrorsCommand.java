@@ -63,8 +63,11 @@ final class MirrorsCommand implements Callable<Integer> {
     private static final String BOOTSTRAP = "bootstrap.servers";
 
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);
-    /** After a drain's timeout, the server may take 30 s for the last sync and 30 s for the stop. */
-    private static final Duration STOP_TIME = Duration.ofSeconds(70);
+    /**
+     * In addition to a drain's timeout, the server may wait 20 s for the mirror's coordinator, 12 s for partition leaders, 30 s for the last sync
+     * and 30 s for the stop. Its response then explains what is missing, so the client waits longer.
+     */
+    private static final Duration STOP_TIME = Duration.ofSeconds(105);
 
     @ArgGroup(multiplicity = "1", heading = "%nActions:%n")
     private Action action;
@@ -380,7 +383,7 @@ final class MirrorsCommand implements Callable<Integer> {
             screen.err()
                     .println(
                             failed
-                                    ? "No failed partitions."
+                                    ? noneFailed(MirrorRows.only(mirrors, shown, false))
                                     : topics.isEmpty()
                                             ? "No topics are mirrored yet. Add some with --start."
                                             : "No topic matches.");
@@ -393,6 +396,13 @@ final class MirrorsCommand implements Callable<Integer> {
             }
         }
         return Shell.DONE;
+    }
+
+    /** A partition whose leader does not respond may have failed too. */
+    private static String noneFailed(List<MirrorDescription> mirrors) {
+        boolean allKnown = MirrorRows.rows(mirrors).stream()
+                .noneMatch(row -> row.partition().state().equals("UNKNOWN"));
+        return allKnown ? "No failed partitions." : "No partition is known to have failed, but some are UNKNOWN.";
     }
 
     /** Asks for descriptions; empty list means all. An error of the whole call or of one mirror is thrown. */

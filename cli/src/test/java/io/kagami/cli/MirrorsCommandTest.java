@@ -59,6 +59,7 @@ class MirrorsCommandTest {
                 "mirrors --nonsense",
                 "mirrors --describe --topics [",
                 "mirrors --describe --watch --topics [",
+                "demo --nodes 2",
                 "demo --source nonsense",
                 "demo --source host:99999",
                 "topics --list --describe",
@@ -99,6 +100,36 @@ class MirrorsCommandTest {
                         "a-to-b",
                         Map.of("bootstrap.servers", "k:9092", "topics.include", "a.*", "sasl.jaas.config", "hunter2")));
         assertThat(shell.cluster.closed).isTrue();
+    }
+
+    @Test
+    void aPartitionWithASilentLeaderIsUnknownAndHasNoNumbers() {
+        String reason = "node 2 does not respond";
+        MirrorTopicDescription topic = new MirrorTopicDescription(
+                "orders",
+                Uuid.ZERO_UUID,
+                "MIRRORING",
+                List.of(),
+                List.of(new MirrorPartitionDescription(0, "UNKNOWN", -1, -1, -1, -1, -1, -1, -1, -1, -1, 0, reason)));
+        String status = "connected; the state of orders-0 is unknown: " + reason;
+        shell.cluster.answers.put(
+                PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
+                new DescribeClusterMirrorsResponse(
+                        (short) 0,
+                        null,
+                        List.of(new MirrorDescription("m", (short) 0, null, null, "k:9092", status, List.of(topic)))));
+
+        assertThat(shell.run("mirrors", "--describe")).isZero();
+        assertThat(shell.out()).containsPattern("orders +0 +[?] +[?] +[?] +UNKNOWN");
+        assertThat(shell.err()).contains(reason);
+
+        assertThat(shell.run("mirrors", "--describe", "--json")).isZero();
+        assertThat(shell.out())
+                .contains("\"state\": \"UNKNOWN\"", "\"destinationOffset\": null", "\"lag\": null", reason)
+                .doesNotContain("-1");
+
+        assertThat(shell.run("mirrors", "--describe", "--failed")).isZero();
+        assertThat(shell.err()).contains("some are UNKNOWN", reason);
     }
 
     private static DescribeClusterMirrorsResponse source(String status) {
@@ -271,8 +302,8 @@ class MirrorsCommandTest {
         assertThat(shell.err()).startsWith("Waiting for lag 0 and 5 s without new records on the source");
         if (!terminal) {
             assertThat(shell.patience)
-                    .as("30 s of draining, 30 s of stopping and a sync")
-                    .isGreaterThan(Duration.ofSeconds(80));
+                    .as("a coordinator, partition leaders, the drain, a sync and the stop")
+                    .isGreaterThan(Duration.ofSeconds(20 + 12 + 30 + 30 + 30));
         }
         assertThat(shell.out()).endsWith("Stopped 1 topic in mirror a-to-b: orders\n  orders: equal\n");
         assertThat(shell.out().contains("2 partitions")).isEqualTo(terminal);

@@ -36,6 +36,26 @@ class DemoIT {
         assertThat(result.out()).contains("demo-own");
     }
 
+    @Test
+    @FullTier
+    void onThreeNodesAGroupContinuesAfterANodeAndTheSourceAreKilled() {
+        Cli.Result result = Cli.run(
+                Checkout.distribution().resolve("bin/kagami").toString(),
+                List.of("demo", "--once", "--nodes", "3"),
+                Map.of(),
+                2 * TIMEOUT_SECONDS);
+        Announce.say(result.out());
+        assertIdentical(result);
+        assertThat(result.out())
+                .containsSubsequence(
+                        "3 Kagami nodes",
+                        "Killed node",
+                        "committed offset 10,300",
+                        "Killed the source",
+                        "Failed over 6 topics",
+                        "continued at offset 10,300");
+    }
+
     private static void assertIdentical(Cli.Result result) {
         assertThat(result.exitCode()).as("%s", result).isZero();
         List<String> table = result.out()

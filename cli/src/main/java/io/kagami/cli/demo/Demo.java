@@ -42,6 +42,9 @@ public final class Demo implements AutoCloseable {
             "auto.create.topics.enable", "false");
 
     private static final String MIRROR = "demo";
+    /** Covers a stop, which can wait for a coordinator and for partition leaders. */
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(70);
+
     private static final int FRAME_BYTES_MAX = 256 * 1024 * 1024;
 
     /**
@@ -50,6 +53,7 @@ public final class Demo implements AutoCloseable {
      * @param dir where data and logs go; exists
      * @param home the distribution that the server is started from
      * @param command how the user called this program, for the commands to try next
+     * @param nodes of the destination
      * @param stays whether both stay up after the check, so that there is something to try
      */
     public record Plan(
@@ -59,6 +63,7 @@ public final class Demo implements AutoCloseable {
             Path dir,
             Path home,
             String command,
+            int nodes,
             boolean stays) {}
 
     private final Plan plan;
@@ -66,7 +71,8 @@ public final class Demo implements AutoCloseable {
     private final Steps steps;
     private final EventLoopGroup group = Transports.newGroup(2, "demo");
     private volatile ForkedKafka kafka;
-    private volatile KagamiChild kagami;
+    private volatile KagamiNodes kagami;
+    private volatile boolean failedOver;
 
     public Demo(Plan plan, Screen screen) {
         this.plan = plan;
@@ -74,7 +80,7 @@ public final class Demo implements AutoCloseable {
         this.steps = new Steps(screen);
     }
 
-    /** Runs everything up to the table. True when all partitions are identical. */
+    /** Runs everything up to the table and, on a cluster with the demo's own source, the failover. True when all partitions are identical. */
     public boolean run() {
         steps.print("");
         steps.print(screen.bold("Kagami") + " mirrors a Kafka cluster: same topics, same offsets, same bytes.");
@@ -100,6 +106,9 @@ public final class Demo implements AutoCloseable {
                                     + steps.elapsed() + "."
                             : screen.red("The destination differs from the source.") + " Total time: " + steps.elapsed()
                                     + ".");
+            if (identical && plan.nodes() > 1 && plan.source() == null) {
+                failOver(source);
+            }
             if (plan.stays()) {
                 whatNext(source);
             }
@@ -149,9 +158,10 @@ public final class Demo implements AutoCloseable {
 
     private void startKagami() {
         steps.begin("Starting Kagami as the destination");
-        kagami = KagamiChild.start(
-                plan.home(), plan.dir().resolve("kagami"), plan.security().brokerConfig());
-        steps.done("Started the destination, Kagami, at " + kagami.bootstrap());
+        kagami = KagamiNodes.start(
+                plan.home(), plan.dir().resolve("kagami"), plan.nodes(), plan.security().brokerConfig());
+        steps.done("Started the destination, " + (plan.nodes() == 1 ? "Kagami" : plan.nodes() + " Kagami nodes")
+                + ", at " + kagami.bootstrap());
     }
 
     /** What a mirror of everything takes: not the internal topics, nor those that begin with two underscores. */
@@ -175,10 +185,7 @@ public final class Demo implements AutoCloseable {
             try {
                 run.untilCaughtUp(topics.size(), partitions);
             } catch (Refused | DemoFailed e) {
-                throw new DemoFailed(
-                        e.getMessage() + "\nLast lines of Kagami's log " + kagami.log() + ":\n"
-                                + ChildJvm.tail(kagami.log(), 15),
-                        e);
+                throw new DemoFailed(e.getMessage() + "\n" + kagami.logTails(), e);
             }
             steps.done("Mirrored " + Numbers.of(topics.size(), "topic") + ", " + Numbers.of(partitions, "partition")
                     + ", " + Numbers.bytes(run.bytes()) + "; lag is 0");
@@ -241,10 +248,37 @@ public final class Demo implements AutoCloseable {
                         "  " + screen.red(result.topic() + "-" + result.partition() + ": " + result.difference())));
     }
 
+    private void failOver(String source) {
+        steps.print("");
+        try (Wire from = connect(source);
+                Wire to = connect(kagami.bootstrap())) {
+            new FailoverDrill(from, to, steps).run(MIRROR, kagami, () -> kafka.kill(1));
+        } catch (Refused | DemoFailed e) {
+            throw new DemoFailed(e.getMessage() + "\n" + kagami.logTails(), e);
+        }
+        failedOver = true;
+        steps.print("");
+        steps.print("The consumer group skipped no record and read none twice. Total time: " + steps.elapsed() + ".");
+    }
+
     private void whatNext(String source) {
         String at = " --bootstrap-server " + kagami.bootstrap();
         steps.print("");
         steps.print("Try next, in another terminal:");
+        if (failedOver) {
+            steps.print("  " + plan.command() + " mirrors --receipt --mirror " + MIRROR + at);
+            steps.print("  " + plan.command() + " topics --describe" + at);
+            steps.print("  " + plan.command() + " groups --describe" + at);
+        } else {
+            whatNextWhileMirroring(source, at);
+        }
+        steps.print("  curl " + kagami.metrics());
+        steps.print(screen.dim((failedOver ? "" : "Source " + source + ", ") + "Kagami " + kagami.bootstrap()
+                + ", data and logs in " + plan.dir()));
+        steps.print("");
+    }
+
+    private void whatNextWhileMirroring(String source, String at) {
         steps.print("  " + plan.command() + " mirrors --describe --watch" + at);
         steps.print("  " + plan.command() + " topics --describe" + at);
         steps.print("  " + plan.command() + " groups --describe --bootstrap-server " + source
@@ -255,10 +289,6 @@ public final class Demo implements AutoCloseable {
             steps.print("  kcat -C -b " + kagami.bootstrap() + " -t orders -o beginning -c 3 -f '%o %k %s\\n'");
             steps.print("  " + plan.command() + " mirrors --stop --mirror " + MIRROR + " --topics orders" + at);
         }
-        steps.print("  curl " + kagami.metrics());
-        steps.print(
-                screen.dim("Source " + source + ", Kagami " + kagami.bootstrap() + ", data and logs in " + plan.dir()));
-        steps.print("");
     }
 
     /**
@@ -279,7 +309,7 @@ public final class Demo implements AutoCloseable {
         return new ClientOptions(
                 List.of(bootstrap.split(",")),
                 "kagami-demo",
-                Duration.ofSeconds(30),
+                REQUEST_TIMEOUT,
                 Duration.ofSeconds(10),
                 -1,
                 FRAME_BYTES_MAX);
@@ -296,12 +326,17 @@ public final class Demo implements AutoCloseable {
         }
     }
 
-    /** False when a child has ended by itself. */
-    public boolean healthy() {
-        return kagami.alive() && (kafka == null || kafka.running(1));
+    /** Whether the demo has killed the source and stopped the mirror. */
+    public boolean failedOver() {
+        return failedOver;
     }
 
-    /** Ends both children cleanly: first the mirror, then its source. */
+    /** False when a child has ended by itself. */
+    public boolean healthy() {
+        return kagami.alive() && (kafka == null || failedOver || kafka.running(1));
+    }
+
+    /** Ends the children: first the mirror, then its source. */
     @Override
     public synchronized void close() {
         if (kagami != null) {

@@ -5,68 +5,39 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.Properties;
-import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
-/** A Kagami server of this distribution as a child process on free ports of 127.0.0.1. */
+/** A Kagami server of this distribution as a child process on 127.0.0.1. */
 final class KagamiChild implements AutoCloseable {
-    private static final int START_ATTEMPTS = 5;
-    private static final int READY_ROUNDS_MAX = 300;
-    private static final long STOP_TIMEOUT_MS = 20_000;
+    /** @param controller not used by a single node */
+    record Ports(int broker, int metrics, int controller) {}
 
+    private final int id;
     private final ChildJvm process;
-    private final int port;
-    private final int metricsPort;
+    private final Ports ports;
 
-    private KagamiChild(ChildJvm process, int port, int metricsPort) {
+    private KagamiChild(int id, ChildJvm process, Ports ports) {
+        this.id = id;
         this.process = process;
-        this.port = port;
-        this.metricsPort = metricsPort;
+        this.ports = ports;
     }
 
-    /** Starts the server and waits until it answers. */
-    static KagamiChild start(Path home, Path dir) {
-        return start(home, dir, Map.of());
-    }
-
-    /** @param settings added to the server's configuration */
-    static KagamiChild start(Path home, Path dir, Map<String, String> settings) {
-        Random random = new Random();
-        for (int attempt = 1; ; attempt++) {
-            List<Integer> ports = FreePorts.find(2, random);
-            KagamiChild child = spawn(home, dir, settings, ports.get(0), ports.get(1));
-            try {
-                child.awaitReady();
-                return child;
-            } catch (DemoFailed e) {
-                child.close();
-                boolean taken = ChildJvm.tail(child.log(), 40).contains("Address already in use");
-                if (!taken || attempt == START_ATTEMPTS) {
-                    throw e;
-                }
-            }
-        }
-    }
-
-    private static KagamiChild spawn(Path home, Path dir, Map<String, String> settings, int port, int metricsPort) {
+    /**
+     * Does not wait, because a node of a new cluster needs the others.
+     *
+     * @param cluster the ports of all nodes, in the order of their ids from 1
+     * @param settings added to the server's configuration
+     */
+    static KagamiChild spawn(Path home, Path dir, int id, List<Ports> cluster, Map<String, String> settings) {
         Path config = dir.resolve("kagami.properties");
         try {
             Files.createDirectories(dir);
-            Files.writeString(
-                    config,
-                    String.join(
-                            "\n",
-                            "# The demo's destination broker",
-                            "node.id=1",
-                            "listeners=PLAINTEXT://127.0.0.1:" + port,
-                            "metrics.listener=http://127.0.0.1:" + metricsPort,
-                            "log.dirs=" + dir.resolve("data"),
-                            "auto.create.topics.enable=false",
-                            "mirror.metadata.refresh.interval.ms=5000",
-                            ""));
+            Files.write(config, config(dir, id, cluster));
             Properties added = new Properties();
             added.putAll(settings);
             try (OutputStream out = Files.newOutputStream(config, StandardOpenOption.APPEND)) {
@@ -77,46 +48,68 @@ final class KagamiChild implements AutoCloseable {
         }
         List<String> command =
                 List.of(home.resolve("bin").resolve("kagami").toString(), "server", "--config", config.toString());
-        return new KagamiChild(ChildJvm.start("Kagami", command, dir.resolve("kagami.log")), port, metricsPort);
+        return new KagamiChild(id, ChildJvm.start("Kagami", command, dir.resolve("kagami.log")), cluster.get(id - 1));
     }
 
-    private void awaitReady() {
-        for (int round = 0; round < READY_ROUNDS_MAX; round++) {
-            OptionalInt brokers = RawProbe.brokers(port);
-            if (!process.alive()) {
-                throw new DemoFailed(
-                        "Kagami exited during startup; last lines of " + log() + ":\n" + ChildJvm.tail(log(), 20));
-            }
-            if (brokers.isPresent() && brokers.getAsInt() > 0) {
-                return;
-            }
-            SourceWriter.pause();
+    private static List<String> config(Path dir, int id, List<Ports> cluster) {
+        Ports own = cluster.get(id - 1);
+        String listeners = "listeners=PLAINTEXT://127.0.0.1:" + own.broker();
+        List<String> lines = new ArrayList<>(List.of(
+                "# The demo's destination broker",
+                "node.id=" + id,
+                cluster.size() == 1 ? listeners : listeners + ",CONTROLLER://127.0.0.1:" + own.controller(),
+                "metrics.listener=http://127.0.0.1:" + own.metrics(),
+                "log.dirs=" + dir.resolve("data"),
+                "auto.create.topics.enable=false",
+                "mirror.metadata.refresh.interval.ms=5000"));
+        if (cluster.size() > 1) {
+            String voters = IntStream.range(0, cluster.size())
+                    .mapToObj(i -> (i + 1) + "@127.0.0.1:" + cluster.get(i).controller())
+                    .collect(Collectors.joining(","));
+            lines.add("controller.listener.names=CONTROLLER");
+            lines.add("controller.quorum.voters=" + voters);
+            lines.add("default.replication.factor=" + cluster.size());
+            lines.add("min.insync.replicas=2");
         }
-        throw new DemoFailed("Kagami was not ready in time; last lines of " + log() + ":\n" + ChildJvm.tail(log(), 20));
+        return lines;
+    }
+
+    int id() {
+        return id;
+    }
+
+    /** The number of brokers that it knows; 0 while it does not respond. */
+    int brokers() {
+        return RawProbe.brokers(ports.broker()).orElse(0);
     }
 
     String bootstrap() {
-        return "127.0.0.1:" + port;
+        return "127.0.0.1:" + ports.broker();
     }
 
     String metrics() {
-        return "http://127.0.0.1:" + metricsPort + "/metrics";
+        return "http://127.0.0.1:" + ports.metrics() + "/metrics";
     }
 
     boolean alive() {
         return process.alive();
     }
 
-    Path log() {
-        return process.log();
+    boolean portWasTaken() {
+        return ChildJvm.tail(process.log(), 40).contains("Address already in use");
+    }
+
+    String logTail() {
+        return "Last lines of " + process.log() + ":\n" + ChildJvm.tail(process.log(), 20);
+    }
+
+    /** Sends SIGKILL. */
+    void kill() {
+        process.kill();
     }
 
     @Override
     public void close() {
-        if (process.alive()) {
-            process.stop(STOP_TIMEOUT_MS);
-        } else {
-            process.close();
-        }
+        process.close();
     }
 }

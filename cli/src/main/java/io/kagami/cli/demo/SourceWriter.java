@@ -52,7 +52,7 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Writes to the demo's own source: topics, batches, transactions, commits. Blocks; for one thread. */
+/** Writes to the demo's own clusters: topics, batches, transactions, commits. Blocks; for one thread. */
 final class SourceWriter {
     private static final byte GROUP = 0;
     private static final byte TRANSACTION = 1;
@@ -104,6 +104,13 @@ final class SourceWriter {
                             wire.check(result.errorCode(), result.errorMessage(), "Cannot create topic " + topic));
             return null;
         });
+        retry("find the leaders of topic " + topic, () -> learnLeaders(topic, partitions));
+    }
+
+    /** Prepares writes to a topic that exists. */
+    void findLeaders(String topic) {
+        int partitions =
+                wire.metadata(List.of(topic)).topics().get(topic).partitions().size();
         retry("find the leaders of topic " + topic, () -> learnLeaders(topic, partitions));
     }
 

@@ -73,11 +73,11 @@ public final class MirrorProgress {
         return topics().stream().mapToInt(Line::partitions).sum();
     }
 
-    public int failed() {
+    private int count(String state) {
         return (int) mirrors.stream()
                 .flatMap(mirror -> mirror.topics().stream())
                 .flatMap(topic -> topic.partitions().stream())
-                .filter(p -> p.state().equals("FAILED"))
+                .filter(p -> p.state().equals(state))
                 .count();
     }
 
@@ -126,7 +126,6 @@ public final class MirrorProgress {
 
     /** One line for logs and for output that is no terminal. */
     public String summary() {
-        int failed = failed();
         int topics = topics().size();
         boolean stopped = topics > 0 && mirrored().isEmpty();
         return String.format(
@@ -137,7 +136,12 @@ public final class MirrorProgress {
                 stopped ? NOT_APPLICABLE : Numbers.count(lag()),
                 Numbers.bytes(bytes()),
                 stopped ? NOT_APPLICABLE : Numbers.rate(rate()),
-                failed == 0 ? "" : ", " + Numbers.of(failed, "partition") + " FAILED");
+                mention("FAILED") + mention("UNKNOWN"));
+    }
+
+    private String mention(String state) {
+        int count = count(state);
+        return count == 0 ? "" : ", " + Numbers.of(count, "partition") + " " + state;
     }
 
     private List<Line> mirrored() {

@@ -104,10 +104,11 @@ public final class Groups {
 
     /** Committed offsets by partition, in order of topic and partition; a share group has others. */
     public Map<TopicPartition, Long> committed(Listed listed) {
-        String group = listed.group();
-        if (listed.type().equals(SHARE)) {
-            return Map.of();
-        }
+        return listed.type().equals(SHARE) ? Map.of() : committed(listed.group());
+    }
+
+    /** Committed offsets of a group that is not a share group. */
+    public Map<TopicPartition, Long> committed(String group) {
         Node coordinator = wire.coordinator(GROUP_KEY, group);
         int version = wire.version(coordinator.id(), ApiKeys.OFFSET_FETCH.id).orElse(0);
         OffsetFetchRequestData request = new OffsetFetchRequestData();

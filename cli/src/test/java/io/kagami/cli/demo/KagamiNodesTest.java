@@ -6,17 +6,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class KagamiChildTest {
+class KagamiNodesTest {
     @TempDir
     Path dir;
 
     @Test
     void aServerThatDoesNotStartShowsTheEndOfItsLog() throws Exception {
         Path home = home("echo 'kagami.properties: line 3: log.dirs is no directory'; exit 1");
-        assertThatThrownBy(() -> KagamiChild.start(home, dir.resolve("data")))
+        assertThatThrownBy(() -> KagamiNodes.start(home, dir.resolve("data"), 1, Map.of()))
                 .isInstanceOf(DemoFailed.class)
                 .hasMessageContaining("Kagami exited during startup")
                 .hasMessageContaining("kagami.log")
@@ -26,7 +27,7 @@ class KagamiChildTest {
     @Test
     void takenPortsAreTriedAgainWithOthersAndOnlySoOften() throws Exception {
         Path home = home("echo 'bind: Address already in use'; cat \"$3\" >>" + dir.resolve("tries") + "; exit 1");
-        assertThatThrownBy(() -> KagamiChild.start(home, dir.resolve("data"))).isInstanceOf(DemoFailed.class);
+        assertThatThrownBy(() -> KagamiNodes.start(home, dir.resolve("data"), 1, Map.of())).isInstanceOf(DemoFailed.class);
         assertThat(Files.readString(dir.resolve("tries")).lines().filter(line -> line.startsWith("listeners=")))
                 .hasSize(5)
                 .doesNotHaveDuplicates();

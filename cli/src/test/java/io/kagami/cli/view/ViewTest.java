@@ -148,6 +148,14 @@ class ViewTest {
     }
 
     @Test
+    void anUnknownPartitionMakesTheLagUnknownAndIsCounted() {
+        MirrorProgress progress = new MirrorProgress(false);
+        progress.onDescribed(List.of(mirror("m", topic("t", at(1, 5, 5, 7), in("UNKNOWN", -1, -1, -1)))), 0);
+        assertThat(progress.summary()).contains("lag ?").endsWith(", 1 partition UNKNOWN");
+        assertThat(progress.panel().get(1)).endsWith("1 MIRRORING 1 UNKNOWN").doesNotContain("#");
+    }
+
+    @Test
     void manyTopicsAreCutToTheSlowest() {
         MirrorProgress progress = new MirrorProgress(false);
         List<MirrorTopicDescription> topics = new ArrayList<>();
