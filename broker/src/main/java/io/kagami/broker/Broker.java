@@ -44,6 +44,7 @@ import io.kagami.broker.metrics.ClusterMeters;
 import io.kagami.broker.metrics.Meters;
 import io.kagami.broker.metrics.ScrapeServer;
 import io.kagami.broker.mirror.BrokerMirrors;
+import io.kagami.broker.mirror.ClusterMembership;
 import io.kagami.broker.mirror.MirrorAclsPort;
 import io.kagami.broker.move.MoveLoops;
 import io.kagami.broker.net.ConnectionLimits;
@@ -396,7 +397,7 @@ public final class Broker implements AutoCloseable {
         families.add(groups.handlers());
         SecurityWriter securityWriter = new SecurityWriter(cluster, security.audit());
         families.add(SecurityApis.handlers(securityWriter, security.authorizer().isPresent()));
-        MirrorCredentials credentials = config.mirrorSecurity().credentials();
+        MirrorCredentials credentials = config.mirrorSecurity().credentials(new ClusterMembership(cluster));
         ConfigAdmission admission = new ConfigAdmission(credentials);
         BrokerMirrors mirrors = begun(
                 "mirrors",

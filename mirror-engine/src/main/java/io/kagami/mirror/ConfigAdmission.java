@@ -89,6 +89,7 @@ public final class ConfigAdmission {
                         .validate(merged(credentials.decrypt(mirror, unchanged), keys.accepted()))
                         .ifPresent(warnings::add);
             }
+            credentials.requireKeyFor(changes);
             if (problems.isEmpty()) {
                 return new Admitted(validateOnly ? Map.of() : credentials.encrypt(mirror, changes), config, warnings);
             }

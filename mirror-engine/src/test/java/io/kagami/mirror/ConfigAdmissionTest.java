@@ -15,6 +15,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,6 +37,7 @@ class ConfigAdmissionTest {
     Path directory;
 
     private Path keyFile;
+    private OptionalInt clusterNodeId = OptionalInt.empty();
     private MirrorCredentials credentials;
     private ConfigAdmission admission;
     private Map<String, String> stored;
@@ -48,7 +50,8 @@ class ConfigAdmissionTest {
         credentials = new MirrorCredentials(
                 new SecurityPolicy.AllowList(
                         List.of(allowed), keyFile, List.of("http://127.0.0.1:1/token"), List.of(KERBEROS), List.of()),
-                List.of());
+                List.of(),
+                () -> clusterNodeId);
         admission = new ConfigAdmission(credentials);
         stored = admission
                 .admit(
@@ -80,6 +83,24 @@ class ConfigAdmissionTest {
         assertThatThrownBy(() -> credentials.decrypt("other", stored)).hasMessageContaining("does not have the key");
         assertThatThrownBy(() -> alter(Map.of("bootstrap.servers", "127.0.0.1:2", JAAS, stored.get(JAAS))))
                 .hasMessageContaining("malformed");
+    }
+
+    @Test
+    void aNodeOfAClusterCreatesNoKeyAndIsNamedInFaults() throws IOException {
+        clusterNodeId = OptionalInt.of(2);
+        Files.delete(keyFile);
+        for (boolean validateOnly : List.of(true, false)) {
+            assertThatThrownBy(() -> admission.admit("m", stored, Map.of(JAAS, SCRAM), validateOnly))
+                    .hasMessageContainingAll("of node 2 is missing", "openssl rand -base64 32", "every node");
+        }
+        assertThat(alter(Map.of("topics.include", "a")).changes()).containsOnlyKeys("topics.include");
+        assertThat(keyFile).doesNotExist();
+
+        Files.writeString(keyFile, "A".repeat(43) + "=\n");
+        assertThatThrownBy(() -> credentials.decrypt("m", stored))
+                .hasMessageContaining("of node 2 does not have the key");
+        assertThat(credentials.decrypt("m", alter(Map.of(JAAS, SCRAM)).changes()))
+                .containsEntry(JAAS, SCRAM);
     }
 
     @Test

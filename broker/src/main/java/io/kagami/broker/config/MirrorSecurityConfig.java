@@ -44,9 +44,10 @@ public record MirrorSecurityConfig(
         return value == null ? key.defaultValue() : value;
     }
 
-    public MirrorCredentials credentials() {
+    public MirrorCredentials credentials(MirrorCredentials.Membership membership) {
         return new MirrorCredentials(
                 new SecurityPolicy.AllowList(allowedPaths, keyFile, allowedUrls, allowedClasses, allowedJaasOptions),
-                pluginPath);
+                pluginPath,
+                membership);
     }
 }

@@ -1,11 +1,13 @@
 package io.kagami.broker.mirror;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.MirrorPartition;
+import java.util.List;
 import java.util.Optional;
 
 /** The roles according to the metadata. A mirror's coordinator is the leader of the partition of {@code __mirror_state} that its name hashes to. */
@@ -21,6 +23,14 @@ record ClusterLeadership(Cluster cluster) implements Leadership {
     @Override
     public boolean singleNode() {
         return cluster.image().brokers().singleNode();
+    }
+
+    @Override
+    public List<Integer> otherBrokers() {
+        return cluster.image().brokers().active().stream()
+                .map(BrokerImage::id)
+                .filter(id -> id != self())
+                .toList();
     }
 
     private Optional<PartitionImage> image(MirrorPartition partition) {

@@ -15,6 +15,7 @@ public final class Admissions {
         return new ConfigAdmission(new MirrorCredentials(
                 new SecurityPolicy.AllowList(
                         List.of(), directory.resolve("mirror-secrets.key"), List.of(), List.of(), List.of()),
-                List.of()));
+                List.of(),
+                MirrorCredentials.Membership.SINGLE_NODE));
     }
 }

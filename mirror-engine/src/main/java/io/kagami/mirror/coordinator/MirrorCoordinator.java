@@ -56,7 +56,7 @@ public final class MirrorCoordinator {
 
     public void describe(boolean withPartitions, Consumer<MirrorDescription> then) {
         CompletionStage<Void> counted = mirror.ledger().refreshCount(mirror.name());
-        Runnable describe = () -> leaders.statuses(
+        Runnable describe = () -> leaders.statusesOfAllBrokers(
                 mirror.topicNames(),
                 statuses -> mirror.whenDone(
                         counted, done -> then.accept(description(statuses, withPartitions)), failure -> {

@@ -13,6 +13,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.List;
+import java.util.OptionalInt;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.slf4j.Logger;
@@ -24,9 +25,11 @@ final class KeyFile {
     private static final int KEY_BYTES = 32;
 
     private final Path path;
+    private final MirrorCredentials.Membership membership;
 
-    KeyFile(Path path) {
+    KeyFile(Path path, MirrorCredentials.Membership membership) {
         this.path = path.toAbsolutePath();
+        this.membership = membership;
     }
 
     /** All keys; never empty. */
@@ -38,7 +41,10 @@ final class KeyFile {
                     .filter(line -> !line.isEmpty())
                     .toList();
         } catch (NoSuchFileException e) {
-            throw fault("is missing; restore it, or set this mirror's secrets again");
+            throw fault(
+                    inCluster()
+                            ? "is missing; copy it from another node, because all nodes need the same file"
+                            : "is missing; restore it, or set this mirror's secrets again");
         } catch (IOException e) {
             throw fault("cannot be read (" + e + "); check its owner and permissions");
         }
@@ -50,9 +56,20 @@ final class KeyFile {
                 .toList();
     }
 
-    /** The key for new secrets. A missing file is created, and is durable when this returns. */
+    /** Refuses a missing file on a cluster: the other nodes could not decrypt with a key that this node creates. */
+    void requireOnCluster() {
+        if (inCluster() && !Files.exists(path)) {
+            throw fault("is missing, and a node of a cluster does not create it, because all nodes need the same key. "
+                    + "If another node has the file, copy it. Otherwise create it with "
+                    + "(umask 077; openssl rand -base64 " + KEY_BYTES + " > " + path + ") "
+                    + "and copy it to every node. No restart is needed");
+        }
+    }
+
+    /** The key for new secrets. A single node creates a missing file, which is durable when this returns. */
     synchronized SecretKey encryptionKey() {
-        if (!Files.exists(path)) {
+        requireOnCluster();
+        if (!inCluster() && !Files.exists(path)) {
             try {
                 create();
             } catch (IOException | UnsupportedOperationException e) {
@@ -93,7 +110,20 @@ final class KeyFile {
         }
     }
 
-    SecurityFault fault(String text) {
-        return new SecurityFault("the key file " + path + " (mirror.secrets.key.file) " + text);
+    SecurityFault lacksKeyOf(String config) {
+        return fault("does not have the key of the stored " + config
+                + (inCluster()
+                        ? "; all nodes need the same file, so add the keys of the other nodes to it as further lines"
+                        : "; add the original key to it as a further line, or set this mirror's secrets again"));
+    }
+
+    private boolean inCluster() {
+        return membership.clusterNodeId().isPresent();
+    }
+
+    private SecurityFault fault(String text) {
+        OptionalInt node = membership.clusterNodeId();
+        return new SecurityFault("the key file " + path + " (mirror.secrets.key.file) "
+                + (node.isPresent() ? "of node " + node.getAsInt() + " " : "") + text);
     }
 }

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
@@ -30,8 +31,16 @@ public final class MirrorCredentials {
     private final KeyFile keyFile;
     private final SecurityPolicy policy;
 
-    public MirrorCredentials(SecurityPolicy.AllowList allowed, List<Path> pluginPath) {
-        this.keyFile = new KeyFile(allowed.keyFile());
+    /** Whether other nodes must decrypt what this node encrypts. Any thread. */
+    public interface Membership {
+        Membership SINGLE_NODE = OptionalInt::empty;
+
+        /** The id of this node if its cluster has other nodes. */
+        OptionalInt clusterNodeId();
+    }
+
+    public MirrorCredentials(SecurityPolicy.AllowList allowed, List<Path> pluginPath, Membership membership) {
+        this.keyFile = new KeyFile(allowed.keyFile(), membership);
         this.policy = SecurityPolicy.restricted(allowed, pluginPath);
     }
 
@@ -54,12 +63,21 @@ public final class MirrorCredentials {
                 : ClientSecurity.deferred(() -> decrypt(mirror, stored), policy);
     }
 
+    /** Throws if the configuration has secrets and this node may not create the missing key for them. Creates nothing. */
+    public void requireKeyFor(Map<String, String> configs) {
+        if (configs.entrySet().stream().anyMatch(config -> needsEncryption(config.getKey(), config.getValue()))) {
+            keyFile.requireOnCluster();
+        }
+    }
+
+    private static boolean needsEncryption(String key, String value) {
+        return value != null && !value.isBlank() && SecurityKeys.isSecret(key, value);
+    }
+
     /** A copy with the secrets encrypted; null values stay. */
     public Map<String, String> encrypt(String mirror, Map<String, String> configs) {
         Map<String, String> stored = new HashMap<>(configs);
-        stored.replaceAll((key, value) -> value != null && !value.isBlank() && SecurityKeys.isSecret(key, value)
-                ? encrypt(mirror, key, value)
-                : value);
+        stored.replaceAll((key, value) -> needsEncryption(key, value) ? encrypt(mirror, key, value) : value);
         return stored;
     }
 
@@ -89,10 +107,7 @@ public final class MirrorCredentials {
                         : keyFile.keys().stream()
                                 .flatMap(secret -> decrypt(secret, mirror, key, value).stream())
                                 .findFirst()
-                                .orElseThrow(
-                                        () -> keyFile.fault(
-                                                "does not have the key of the stored " + key
-                                                        + "; add the original key to it as a further line, or set this mirror's secrets again")));
+                                .orElseThrow(() -> keyFile.lacksKeyOf(key)));
         return configs;
     }
 

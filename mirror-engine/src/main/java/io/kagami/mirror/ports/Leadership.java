@@ -1,5 +1,7 @@
 package io.kagami.mirror.ports;
 
+import java.util.List;
+
 /** Which node does which part of a mirror's work, according to this node's metadata. Any thread, nothing blocks. The defaults describe a single node. */
 public interface Leadership {
     /** Neither a node id nor a tenure. */
@@ -14,6 +16,11 @@ public interface Leadership {
     /** Whether this node does everything, so that no request leaves it. */
     default boolean singleNode() {
         return true;
+    }
+
+    /** The other brokers that are not fenced. */
+    default List<Integer> otherBrokers() {
+        return List.of();
     }
 
     default int leader(MirrorPartition partition) {

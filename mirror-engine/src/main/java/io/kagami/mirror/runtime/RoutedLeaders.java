@@ -74,7 +74,18 @@ final class RoutedLeaders implements PartitionLeaders {
             long timeoutMs,
             BiFunction<MirrorPeer, List<MirrorPartition>, CompletionStage<T>> request,
             Consumer<List<Response<T>>> then) {
+        ask(partitions, List.of(), timeoutMs, request, then);
+    }
+
+    /** @param alsoNodes get the request even if they lead none of the partitions */
+    private <T> void ask(
+            List<MirrorPartition> partitions,
+            List<Integer> alsoNodes,
+            long timeoutMs,
+            BiFunction<MirrorPeer, List<MirrorPartition>, CompletionStage<T>> request,
+            Consumer<List<Response<T>>> then) {
         Map<Integer, List<MirrorPartition>> byNode = new TreeMap<>();
+        alsoNodes.forEach(node -> byNode.put(node, new ArrayList<>()));
         partitions.forEach(id -> byNode.computeIfAbsent(mirror.leadership().leader(id), node -> new ArrayList<>())
                 .add(id));
         List<Response<T>> responses = new ArrayList<>();
@@ -107,8 +118,18 @@ final class RoutedLeaders implements PartitionLeaders {
 
     @Override
     public void statuses(Collection<String> topics, Consumer<StatusSnapshot> then) {
+        statuses(topics, List.of(), then);
+    }
+
+    @Override
+    public void statusesOfAllBrokers(Collection<String> topics, Consumer<StatusSnapshot> then) {
+        statuses(topics, mirror.leadership().otherBrokers(), then);
+    }
+
+    private void statuses(Collection<String> topics, List<Integer> alsoNodes, Consumer<StatusSnapshot> then) {
         ask(
                 partitionsOf(topics),
+                alsoNodes,
                 STATUS_TIMEOUT_MS,
                 (peer, led) -> peer.statuses(topicsOf(led)),
                 responses -> then.accept(merge(responses)));

@@ -20,6 +20,11 @@ import org.apache.kafka.common.Uuid;
 public interface PartitionLeaders {
     void statuses(Collection<String> topics, Consumer<StatusSnapshot> then);
 
+    /** As {@link #statuses}, with the notes of brokers that lead none of the partitions too: they must be able to connect before they are elected. */
+    default void statusesOfAllBrokers(Collection<String> topics, Consumer<StatusSnapshot> then) {
+        statuses(topics, then);
+    }
+
     /** Responds when the leaders have started to act on the desired states in the current metadata. */
     void applyDesiredStates(Runnable then);
 
