@@ -34,14 +34,15 @@ class ClusterGrowthIT {
     private static final int THROTTLE_BYTES_PER_SECOND = 200_000;
 
     @Test
-    void aNodeOfFormatVersion1GrowsToThreeVotersAndThreeReplicasUnderLoad() throws IOException {
+    void aNodeOfFormatVersion1GrowsToThreeVotersAndThreeReplicasWithItsMirrorRunning() throws IOException {
         KagamiProcess first = FormatVersionsIT.open("healthy");
         Map<String, String> config = new HashMap<>(KagamiCluster.SHORT_SESSIONS);
         config.put("offsets.retention.minutes", "2147483647");
         // The fixture's old segments would be compacted on each replica at a different time.
         config.put("log.cleaner.enable", "false");
-        try (KagamiCluster cluster = KagamiCluster.around("growth", first, config)) {
-            deleteMirror(first);
+        try (KagamiCluster cluster = KagamiCluster.around("growth", first, config);
+                KagamiProcess source = FormatVersionsIT.open("source")) {
+            FormatVersionsIT.assertContinues(source, first, "dr", "running");
             first.restart();
             // Configured before the clients are, which need their addresses once node 1 is gone.
             cluster.join(2, BROKER_AND_CONTROLLER);
@@ -55,16 +56,20 @@ class ClusterGrowthIT {
                 cluster.addVoter(3);
                 assertThat(cluster.voters()).containsOnlyKeys(1, 2, 3);
                 assertThat(first.http("/health/ready").body()).contains("topics with only one replica", "local");
+                assertMirrors(source, cluster, "running");
 
                 raiseReplicationFactor(cluster, load);
                 Eventually.succeeds(
                         SOON,
                         () -> assertThat(first.http("/health/ready").body()).isEqualTo("ready\n"));
+                assertMirrorTopicsHaveThreeReplicas(cluster);
                 cluster.awaitInSync();
+                assertMirrors(source, cluster, "running");
 
                 first.kill9();
                 load.awaitProgress();
                 assertFixtureSurvived(cluster.node(2));
+                assertMirrorSurvived(source, cluster);
                 first.start();
                 cluster.awaitInSync();
                 load.stopAndVerify();
@@ -73,13 +78,35 @@ class ClusterGrowthIT {
         }
     }
 
-    private static void deleteMirror(KagamiProcess node) {
-        try (Operator operator = new Operator(node)) {
-            operator.done(PrivateApi.STOP_MIRROR_TOPICS, "dr", "running,paused", "force");
-            Eventually.succeeds(
-                    SOON, () -> assertThat(node.states("dr").values()).containsOnly("STOPPED"));
-            operator.delete("dr");
+    private static void assertMirrors(KagamiProcess source, KagamiCluster cluster, String topic) {
+        Fill.one(source.bootstrap(), topic);
+        Eventually.mirrored(SOON, source.bootstrap(), cluster.bootstrap(), List.of(topic));
+        RawComparer.assertIdentical(source.bootstrap(), cluster.bootstrap(), topic);
+    }
+
+    /** The test does not reassign these topics; the controller does. */
+    private static void assertMirrorTopicsHaveThreeReplicas(KagamiCluster cluster) {
+        for (String topic : List.of("__mirror_state", "__mirror_ledger")) {
+            Eventually.succeeds(SOON, () -> assertThat(cluster.partitions(topic))
+                    .as(topic)
+                    .isNotEmpty()
+                    .allSatisfy(partition ->
+                            assertThat(KagamiCluster.ids(partition.isr())).containsExactlyInAnyOrder(1, 2, 3)));
         }
+    }
+
+    /** The nodes that joined have the states and the receipt, and they mirror, resume and fail over without the first node. */
+    private static void assertMirrorSurvived(KagamiProcess source, KagamiCluster cluster) {
+        assertMirrors(source, cluster, "running");
+        Eventually.succeeds(SOON, () -> assertThat(cluster.node(3).states("dr"))
+                .isEqualTo(Map.of("running-0", "MIRRORING", "paused-0", "PAUSED", "stopped-0", "STOPPED")));
+        try (Operator operator = new Operator(cluster.node(2))) {
+            assertThat(operator.receipts("stopped")).hasSize(1);
+            operator.done(PrivateApi.RESUME_MIRROR_TOPICS, "dr", "paused");
+            assertMirrors(source, cluster, "paused");
+            operator.done(PrivateApi.STOP_MIRROR_TOPICS, "dr", "running");
+        }
+        Fill.one(cluster.bootstrap(), "running", "stopped");
     }
 
     private static void writeBacklog(KagamiProcess node) {
@@ -146,7 +173,9 @@ class ClusterGrowthIT {
     /** Records, committed offsets and the open transaction are served by the nodes that joined. */
     private static void assertFixtureSurvived(KagamiProcess node) {
         for (String topic : FIXTURE_TOPICS) {
-            assertThat(FormatVersionsIT.values(node, topic, "read_committed")).containsExactly("a", "b", "c");
+            assertThat(FormatVersionsIT.values(node, topic, "read_committed"))
+                    .filteredOn(value -> !value.equals("served"))
+                    .containsExactly("a", "b", "c");
         }
         try (Admin admin = Fill.admin(node.bootstrap())) {
             assertThat(Fill.get(admin.listConsumerGroupOffsets("readers").partitionsToOffsetAndMetadata())

@@ -168,7 +168,7 @@ class FormatVersionsIT {
     }
 
     /** Points the mirror at the source's present port and expects a new record to arrive. */
-    private static void assertContinues(KagamiProcess source, KagamiProcess kagami, String mirror, String topic) {
+    static void assertContinues(KagamiProcess source, KagamiProcess kagami, String mirror, String topic) {
         Cli.kagami(
                         "configs",
                         "--bootstrap-server",
