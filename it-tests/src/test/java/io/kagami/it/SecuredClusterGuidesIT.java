@@ -255,7 +255,7 @@ class SecuredClusterGuidesIT {
             assertThat(operator.receipts(INVOICES)).hasSize(1);
         }
         assertThatThrownBy(() -> send(dr.client("app"), ORDERS, List.of("late"), 10))
-                .hasMessageContaining("mirror");
+                .hasMessageContaining("back");
     }
 
     private static void assertMirrored(String source, SecuredCluster destination) {
