@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 /** The demo's destination: one Kagami node, or a cluster in which every node is a broker and a voter and has a replica of every partition. */
 final class KagamiNodes implements AutoCloseable {
     private static final int START_ATTEMPTS = 5;
-    private static final int READY_ROUNDS_MAX = 300;
+    private static final int READY_ROUNDS_PER_NODE = 300;
     private static final int KEY_BYTES = 32;
 
     private final int count;
@@ -96,7 +96,7 @@ final class KagamiNodes implements AutoCloseable {
             if (starting.isEmpty()) {
                 return;
             }
-            if (round == READY_ROUNDS_MAX) {
+            if (round == READY_ROUNDS_PER_NODE * count) {
                 throw new DemoFailed(
                         "Kagami was not ready in time. " + starting.get(0).logTail());
             }
