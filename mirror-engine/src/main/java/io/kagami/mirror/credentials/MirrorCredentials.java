@@ -101,13 +101,12 @@ public final class MirrorCredentials {
     /** A copy with the secrets in clear text. */
     public Map<String, String> decrypt(String mirror, Map<String, String> stored) {
         Map<String, String> configs = new HashMap<>(stored);
-        configs.replaceAll(
-                (key, value) -> !isEncrypted(key, value)
-                        ? value
-                        : keyFile.keys().stream()
-                                .flatMap(secret -> decrypt(secret, mirror, key, value).stream())
-                                .findFirst()
-                                .orElseThrow(() -> keyFile.lacksKeyOf(key)));
+        configs.replaceAll((key, value) -> !isEncrypted(key, value)
+                ? value
+                : keyFile.keys().stream()
+                        .flatMap(secret -> decrypt(secret, mirror, key, value).stream())
+                        .findFirst()
+                        .orElseThrow(() -> keyFile.lacksKeyOf(key)));
         return configs;
     }
 
