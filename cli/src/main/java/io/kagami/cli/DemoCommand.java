@@ -27,7 +27,11 @@ import picocli.CommandLine.Spec;
             "Starts Apache Kafka and Kagami on 127.0.0.1, produces sample data, mirrors it and "
                     + "compares every record batch. The brokers run until you press Ctrl-C."
         },
-        footer = {"  kagami demo --once", "  kagami demo --nodes 3", "  kagami demo --source kafka1:9093 --command-config client.properties"})
+        footer = {
+            "  kagami demo --once",
+            "  kagami demo --nodes 3",
+            "  kagami demo --source kafka1:9093 --command-config client.properties"
+        })
 final class DemoCommand implements Callable<Integer> {
     private static final int WATCH_EVERY_MS = 500;
 
@@ -86,8 +90,8 @@ final class DemoCommand implements Callable<Integer> {
         screen.err().flush();
         Path data = directory();
         String command = System.getProperty("kagami.command", "kagami");
-        Demo demo =
-                new Demo(new Demo.Plan(source, commandConfig, security, data, Path.of(home), command, nodes, !once), screen);
+        Demo demo = new Demo(
+                new Demo.Plan(source, commandConfig, security, data, Path.of(home), command, nodes, !once), screen);
         Ending ending = new Ending(demo, data);
         Runtime.getRuntime().addShutdownHook(new Thread(ending::onSignal, "end-demo"));
         try {

@@ -51,13 +51,16 @@ class ClusterUncleanElectionIT {
             awaitSourceIsr(source, 2);
             produce(source, REPLACING, "replacing");
 
-            Eventually.within(SOON).ignoreExceptions().during(Duration.ofSeconds(3)).untilAsserted(() -> {
-                MirrorPartitionDescription waiting =
-                        cluster.describe(2, MIRROR, TOPIC).get(0);
-                assertThat(waiting.state()).as("%s", waiting).isEqualTo("ULE_RECOVERY");
-                assertThat(waiting.errorMessage()).contains("waiting for broker " + FOLLOWER);
-                assertThat(waiting.destinationOffset()).isEqualTo(COMMON);
-            });
+            Eventually.within(SOON)
+                    .ignoreExceptions()
+                    .during(Duration.ofSeconds(3))
+                    .untilAsserted(() -> {
+                        MirrorPartitionDescription waiting =
+                                cluster.describe(2, MIRROR, TOPIC).get(0);
+                        assertThat(waiting.state()).as("%s", waiting).isEqualTo("ULE_RECOVERY");
+                        assertThat(waiting.errorMessage()).contains("waiting for broker " + FOLLOWER);
+                        assertThat(waiting.destinationOffset()).isEqualTo(COMMON);
+                    });
 
             cluster.heal();
             cluster.awaitState(FOLLOWER, MIRROR, TOPIC, "MIRRORING");

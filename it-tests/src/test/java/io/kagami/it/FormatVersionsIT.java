@@ -144,7 +144,8 @@ class FormatVersionsIT {
         }
     }
 
-    @Test void version3KeepsItsCredentialsAclsAndQuotas() throws Exception {
+    @Test
+    void version3KeepsItsCredentialsAclsAndQuotas() throws Exception {
         try (SecuredKagami kagami = new SecuredKagami("format-3").scramListener()) {
             unzip(3, "secured", kagami.process());
             kagami.start();

@@ -238,8 +238,7 @@ class MirrorClusterIT {
         IntStream.rangeClosed(1, source.brokers()).forEach(source::kill);
         int victim = cluster.leader(1, new TopicPartition(EVENTS, random.nextInt(PARTITIONS)));
         cluster.node(victim).kill9();
-        cluster.command(
-                anyOf(cluster.others(victim)), PrivateApi.STOP_MIRROR_TOPICS, MIRROR, String.join(",", TOPICS));
+        cluster.command(anyOf(cluster.others(victim)), PrivateApi.STOP_MIRROR_TOPICS, MIRROR, String.join(",", TOPICS));
 
         assertThat(firstOffsetsOfTheGroup(cluster)).isEqualTo(committed);
         try (KafkaProducer<byte[], byte[]> producer = Fill.producer(cluster.bootstrap(), Map.of())) {

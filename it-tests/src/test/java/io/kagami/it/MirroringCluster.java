@@ -115,9 +115,10 @@ final class MirroringCluster implements AutoCloseable {
     }
 
     void awaitFenced(int via, int id) {
-        Eventually.succeeds(SOON, () -> assertThat(metadata(via, STATE_TOPIC).brokers().find(id))
-                .as("broker %d in the metadata of node %d", id, via)
-                .isNull());
+        Eventually.succeeds(
+                SOON, () -> assertThat(metadata(via, STATE_TOPIC).brokers().find(id))
+                        .as("broker %d in the metadata of node %d", id, via)
+                        .isNull());
     }
 
     /** Requires that all nodes run. */
@@ -163,7 +164,8 @@ final class MirroringCluster implements AutoCloseable {
     /** The values of the committed records in {@code __mirror_state} whose keys match, including superseded ones but no tombstones. */
     List<byte[]> stateRecords(int via, Predicate<StoreKey> keys) {
         List<byte[]> values = new ArrayList<>();
-        try (KafkaConsumer<byte[], byte[]> consumer = Reading.consumer(node(via).bootstrap(), Map.of("fetch.max.wait.ms", 50))) {
+        try (KafkaConsumer<byte[], byte[]> consumer =
+                Reading.consumer(node(via).bootstrap(), Map.of("fetch.max.wait.ms", 50))) {
             List<TopicPartition> shards = consumer.partitionsFor(STATE_TOPIC).stream()
                     .map(shard -> new TopicPartition(STATE_TOPIC, shard.partition()))
                     .toList();

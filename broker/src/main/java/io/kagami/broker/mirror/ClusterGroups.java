@@ -122,7 +122,8 @@ final class ClusterGroups implements LocalGroups {
     public CompletionStage<List<Rewound>> rewind(String topic, int partition, long toOffset, int leaderEpoch) {
         return singleNode()
                 ? local.rewind(topic, partition, toOffset, leaderEpoch)
-                : onEveryShard((calls, shard) -> calls.rewind(shard, cluster.nodeId(), new At(topic, partition), toOffset, leaderEpoch))
+                : onEveryShard((calls, shard) ->
+                                calls.rewind(shard, cluster.nodeId(), new At(topic, partition), toOffset, leaderEpoch))
                         .thenApply(lists -> lists.stream().flatMap(List::stream).toList());
     }
 
@@ -171,8 +172,10 @@ final class ClusterGroups implements LocalGroups {
         }
 
         @Override
-        public CompletionStage<List<Rewound>> rewind(int shard, int sender, At partition, long toOffset, int leaderEpoch) {
-            // A former leader that resumes after a pause would rewind groups that have since read its successor's records.
+        public CompletionStage<List<Rewound>> rewind(
+                int shard, int sender, At partition, long toOffset, int leaderEpoch) {
+            // A former leader that resumes after a pause would rewind groups that have since read its successor's
+            // records.
             TopicImage topic = cluster.image().topics().get(partition.topic());
             if (topic == null
                     || partition.partition() >= topic.partitions()

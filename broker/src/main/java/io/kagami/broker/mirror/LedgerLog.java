@@ -217,8 +217,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
                 .partition(new PartitionId(entry.topicId(), entry.partition()))
                 .filter(partition -> !partition.ledBy(sender))
                 .isPresent()) {
-            throw new Refused(
-                    Errors.FENCED_LEADER_EPOCH.code(), "node " + sender + " no longer leads the partition");
+            throw new Refused(Errors.FENCED_LEADER_EPOCH.code(), "node " + sender + " no longer leads the partition");
         }
     }
 

@@ -47,7 +47,8 @@ final class ReplicationAuditor {
      * @param inherits whether the earlier records below that offset stay committed
      * @param uncleanEpoch of the last unclean election, or -1
      */
-    private record History(long removedFrom, boolean inherits, int uncleanEpoch, NavigableMap<Long, Committed> records) {}
+    private record History(
+            long removedFrom, boolean inherits, int uncleanEpoch, NavigableMap<Long, Committed> records) {}
 
     final Set<Occurrence> occurred = EnumSet.noneOf(Occurrence.class);
 
@@ -141,9 +142,13 @@ final class ReplicationAuditor {
             return;
         }
         image.topics().values().forEach(topic -> topic.partitionImages().forEach(partition -> {
-            require(partition.replicas().containsAll(partition.isr()), () -> "An ISR member is no replica: " + partition);
             require(
-                    partition.replicas().containsAll(partition.mirroring().pending().keySet()),
+                    partition.replicas().containsAll(partition.isr()),
+                    () -> "An ISR member is no replica: " + partition);
+            require(
+                    partition
+                            .replicas()
+                            .containsAll(partition.mirroring().pending().keySet()),
                     () -> "A truncation is pending for a broker without a replica: " + partition);
             require(
                     partition.isr().stream().allMatch(image.brokers()::isActive),
@@ -213,7 +218,10 @@ final class ReplicationAuditor {
                 break;
             }
             require(
-                    later.records().computeIfAbsent(offset, any -> record).batch().equals(batch),
+                    later.records()
+                            .computeIfAbsent(offset, any -> record)
+                            .batch()
+                            .equals(batch),
                     () -> "Two records were committed at offset " + offset + ": " + leader.image);
         }
     }

@@ -83,7 +83,8 @@ final class SimOperator {
 
     /** The isolated leader keeps its clients, so it has uncommitted writes in the epoch in which its successor's log ends. */
     private void startWithoutLeader(PartitionImage partition) {
-        if (partition.leader() != PartitionImage.NO_LEADER && !partition.mirroring().readOnly()) {
+        if (partition.leader() != PartitionImage.NO_LEADER
+                && !partition.mirroring().readOnly()) {
             isolated = partition.leader();
             isolatedUntilMs = world.nowMs + ISOLATION_MS;
             world.isolate(isolated, isolatedUntilMs);

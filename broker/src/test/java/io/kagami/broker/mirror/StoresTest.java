@@ -1,12 +1,12 @@
 package io.kagami.broker.mirror;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import io.kagami.broker.core.cluster.PartitionId;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Releases;
+import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.core.mirror.LedgerJson;
 import io.kagami.broker.mirror.LedgerCalls.Line;
@@ -62,7 +62,7 @@ class StoresTest {
     private PartitionLoops loops;
     private PartitionTable partitions;
     private NodeCalls calls;
- private StateStore states;
+    private StateStore states;
     private LedgerStore ledger;
     private SimpleMeterRegistry registry;
 
@@ -218,7 +218,8 @@ class StoresTest {
         get(states.propose(at(0), in(Phase.MIRRORING), 0));
         StateCalls shard = calls.on(1, StateCalls.class, "", 0);
         PartitionId id = new PartitionId(ID, 0);
-        StateCalls.Writer former = new StateCalls.Writer(id, 1, cluster.image().partition(id).orElseThrow().electedEpoch() - 1);
+        StateCalls.Writer former = new StateCalls.Writer(
+                id, 1, cluster.image().partition(id).orElseThrow().electedEpoch() - 1);
         LastPosition position = new LastPosition(cluster.image().index(), "m", 4, 100, 5);
         StateCalls.Rows before = get(shard.read(id));
         for (CompletionStage<?> write : List.of(
@@ -231,7 +232,8 @@ class StoresTest {
         assertThat(get(shard.read(id))).isEqualTo(before);
     }
 
-    @Test void aDeletedMirrorForgetsStatesAndKeepsPositions() {
+    @Test
+    void aDeletedMirrorForgetsStatesAndKeepsPositions() {
         get(cluster.createMirror("m", Map.of()));
         create("t", ID, 1);
         get(states.propose(at(0), in(Phase.STOPPED), 0));

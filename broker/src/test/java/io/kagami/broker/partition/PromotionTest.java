@@ -45,8 +45,8 @@ class PromotionTest {
     private LogDirectory logs;
     private PartitionLoops loops;
     private PartitionTable table;
- private Image image = Image.EMPTY;
- private Partition partition;
+    private Image image = Image.EMPTY;
+    private Partition partition;
 
     @BeforeEach
     void mirror() throws Exception {
@@ -57,13 +57,14 @@ class PromotionTest {
         });
         table = new PartitionTable(logs, loops, (topic, overrides) -> options, Map::of);
         follow("m", Desired.MIRRORING);
-partition = table.get("t", 0).orElseThrow();
+        partition = table.get("t", 0).orElseThrow();
         assertThat(get(partition.appendMirrored(0, data(0))).result()).isEqualTo(Result.APPENDED);
     }
 
     private void follow(String mirror, Desired desired) {
         Image before = image;
-        image = Image.EMPTY.with(new TopicImage("t", new Uuid(1, 2), 1, List.of(7), Map.of(), mirror, desired, Uuid.ZERO_UUID, 0, Set.of()));
+        image = Image.EMPTY.with(new TopicImage(
+                "t", new Uuid(1, 2), 1, List.of(7), Map.of(), mirror, desired, Uuid.ZERO_UUID, 0, Set.of()));
         table.follow(before, image);
     }
 

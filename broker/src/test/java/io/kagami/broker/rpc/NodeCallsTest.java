@@ -50,7 +50,12 @@ class NodeCallsTest {
     private static final long MINUTE_MS = 60_000;
 
     record Value(
-            Errors kind, String text, Optional<Uuid> id, Map<String, List<Long>> numbers, Set<String> names, double share) {}
+            Errors kind,
+            String text,
+            Optional<Uuid> id,
+            Map<String, List<Long>> numbers,
+            Set<String> names,
+            double share) {}
 
     interface Echo {
         CompletionStage<Value> echo(Value value, boolean hold);
@@ -66,7 +71,12 @@ class NodeCallsTest {
     }
 
     private static final Value FULL = new Value(
-            Errors.NONE, "ü\n", Optional.of(new Uuid(1, 2)), Map.of("a", List.of(-1L, Long.MAX_VALUE)), Set.of("x", "y"), 0.25);
+            Errors.NONE,
+            "ü\n",
+            Optional.of(new Uuid(1, 2)),
+            Map.of("a", List.of(-1L, Long.MAX_VALUE)),
+            Set.of("x", "y"),
+            0.25);
     private static final Value EMPTY = new Value(null, null, Optional.empty(), Map.of(), null, -1);
 
     private final Map<Integer, Node> nodes = new HashMap<>();
@@ -84,7 +94,8 @@ class NodeCallsTest {
         Node(int id) {
             for (int node = 1; node <= 2; node++) {
                 apply(new BrokerRegistered(
-                        new Registration(node, new Uuid(1, node), true, Map.of(), null, 1, false, Registration.VERSION), -1));
+                        new Registration(node, new Uuid(1, node), true, Map.of(), null, 1, false, Registration.VERSION),
+                        -1));
                 apply(new BrokerUnfenced(node, image.brokers().epoch(node)));
             }
             calls = new NodeCalls(cluster(id), this);
@@ -107,13 +118,16 @@ class NodeCallsTest {
         @SuppressWarnings("unchecked")
         private Cluster cluster(int id) {
             return (Cluster) Proxy.newProxyInstance(
-                    Cluster.class.getClassLoader(), new Class<?>[] {Cluster.class}, (proxy, method, arguments) -> switch (method.getName()) {
+                    Cluster.class.getClassLoader(),
+                    new Class<?>[] {Cluster.class},
+                    (proxy, method, arguments) -> switch (method.getName()) {
                         case "nodeId" -> id;
                         case "image" -> image;
                         case "listen" -> listeners.add((BiConsumer<ClusterImage, ClusterImage>) arguments[0]);
-                        case "published" -> (Long) arguments[0] <= image.index()
-                                ? CompletableFuture.completedFuture(null)
-                                : waiting.computeIfAbsent((Long) arguments[0], index -> new CompletableFuture<>());
+                        case "published" ->
+                            (Long) arguments[0] <= image.index()
+                                    ? CompletableFuture.completedFuture(null)
+                                    : waiting.computeIfAbsent((Long) arguments[0], index -> new CompletableFuture<>());
                         default -> throw new AssertionError(method);
                     });
         }
@@ -142,12 +156,17 @@ class NodeCallsTest {
             if (fromBroker) {
                 session.recognizeAsBroker();
             }
-            return calls.handle(new Request(ApiTable.find(body.apiKey()), new RequestHeaderData(), body, Unpooled.EMPTY_BUFFER, 0), session);
+            return calls.handle(
+                    new Request(ApiTable.find(body.apiKey()), new RequestHeaderData(), body, Unpooled.EMPTY_BUFFER, 0),
+                    session);
         }
     }
 
     private CompletableFuture<Value> echo(Value value, boolean hold) {
-        return caller.calls.on(2, Echo.class, "known", MINUTE_MS).echo(value, hold).toCompletableFuture();
+        return caller.calls
+                .on(2, Echo.class, "known", MINUTE_MS)
+                .echo(value, hold)
+                .toCompletableFuture();
     }
 
     private static void assertRefused(CompletionStage<?> call, Errors error, String text) {
@@ -156,7 +175,8 @@ class NodeCallsTest {
                 .withThrowableThat()
                 .havingCause()
                 .withMessageContaining(text)
-                .isInstanceOfSatisfying(Refused.class, refused -> assertThat(Errors.forCode(refused.errorCode())).isEqualTo(error));
+                .isInstanceOfSatisfying(Refused.class, refused -> assertThat(Errors.forCode(refused.errorCode()))
+                        .isEqualTo(error));
     }
 
     @Test
@@ -186,8 +206,14 @@ class NodeCallsTest {
 
     @Test
     void aFailureSaysWhetherTheCallMayHaveRun() {
-        assertRefused(caller.calls.on(2, Echo.class, "other", MINUTE_MS).echo(FULL, false), Errors.UNKNOWN_TOPIC_ID, "no other");
-        assertRefused(caller.calls.on(2, Echo.class, "known", 1).echo(FULL, true), Errors.COORDINATOR_NOT_AVAILABLE, "node 2 does not respond");
+        assertRefused(
+                caller.calls.on(2, Echo.class, "other", MINUTE_MS).echo(FULL, false),
+                Errors.UNKNOWN_TOPIC_ID,
+                "no other");
+        assertRefused(
+                caller.calls.on(2, Echo.class, "known", 1).echo(FULL, true),
+                Errors.COORDINATOR_NOT_AVAILABLE,
+                "node 2 does not respond");
 
         CompletableFuture<Value> open = echo(FULL, true);
         caller.apply(new BrokerFenced(2, caller.image.brokers().epoch(2)));
@@ -199,13 +225,18 @@ class NodeCallsTest {
 
     @Test
     void aCallWithAnotherLayoutIsRefused() {
-        assertRefused(caller.calls.on(2, OtherRelease.Echo.class, "known", MINUTE_MS).echo(FULL, 1), Errors.UNSUPPORTED_VERSION, "finish the upgrade");
+        assertRefused(
+                caller.calls.on(2, OtherRelease.Echo.class, "known", MINUTE_MS).echo(FULL, 1),
+                Errors.UNSUPPORTED_VERSION,
+                "finish the upgrade");
         assertThat(handled).isZero();
     }
 
     private Errors errorFor(byte[] frame, boolean fromBroker) {
-        ApiMessage request = PrivateMessages.request(PrivateApi.NODE_CALLS, new NodeMessagesRequest(null, (short) 0, List.of(ByteBuffer.wrap(frame))));
-        PrivateMessage response = (PrivateMessage) callee.receive(request, fromBroker).toCompletableFuture().join();
+        ApiMessage request = PrivateMessages.request(
+                PrivateApi.NODE_CALLS, new NodeMessagesRequest(null, (short) 0, List.of(ByteBuffer.wrap(frame))));
+        PrivateMessage response = (PrivateMessage)
+                callee.receive(request, fromBroker).toCompletableFuture().join();
         return Errors.forCode(((NodeMessagesResponse) response.body()).errorCode());
     }
 

@@ -159,7 +159,10 @@ public final class Demo implements AutoCloseable {
     private void startKagami() {
         steps.begin("Starting Kagami as the destination");
         kagami = KagamiNodes.start(
-                plan.home(), plan.dir().resolve("kagami"), plan.nodes(), plan.security().brokerConfig());
+                plan.home(),
+                plan.dir().resolve("kagami"),
+                plan.nodes(),
+                plan.security().brokerConfig());
         steps.done("Started the destination, " + (plan.nodes() == 1 ? "Kagami" : plan.nodes() + " Kagami nodes")
                 + ", at " + kagami.bootstrap());
     }

@@ -27,7 +27,8 @@ class KagamiNodesTest {
     @Test
     void takenPortsAreTriedAgainWithOthersAndOnlySoOften() throws Exception {
         Path home = home("echo 'bind: Address already in use'; cat \"$3\" >>" + dir.resolve("tries") + "; exit 1");
-        assertThatThrownBy(() -> KagamiNodes.start(home, dir.resolve("data"), 1, Map.of())).isInstanceOf(DemoFailed.class);
+        assertThatThrownBy(() -> KagamiNodes.start(home, dir.resolve("data"), 1, Map.of()))
+                .isInstanceOf(DemoFailed.class);
         assertThat(Files.readString(dir.resolve("tries")).lines().filter(line -> line.startsWith("listeners=")))
                 .hasSize(5)
                 .doesNotHaveDuplicates();

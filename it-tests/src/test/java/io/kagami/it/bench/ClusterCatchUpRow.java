@@ -62,8 +62,7 @@ record ClusterCatchUpRow() implements Row {
             Machine.settle();
             long asked = System.nanoTime();
             KagamiServer.mirror(cluster.bootstrap(), lab.sourceClient(false), topic);
-            return copy(
-                    () -> watermarks.sum(List.of(topic), PARTITIONS), topic, asked, cluster, cluster.pids(), lab);
+            return copy(() -> watermarks.sum(List.of(topic), PARTITIONS), topic, asked, cluster, cluster.pids(), lab);
         }
     }
 

@@ -159,14 +159,16 @@ record StopRow(int mirrorPartitions, boolean replicated) implements Row {
         Map<Integer, ProduceRequestData> requests = new LinkedHashMap<>();
         for (String topic : topics) {
             Map<Integer, List<PartitionProduceData>> byLeader = new LinkedHashMap<>();
-            for (ClusterMetadata.PartitionInfo partition : metadata.topics().get(topic).partitions()) {
+            for (ClusterMetadata.PartitionInfo partition :
+                    metadata.topics().get(topic).partitions()) {
                 byLeader.computeIfAbsent(partition.leader(), leader -> new ArrayList<>())
                         .add(new PartitionProduceData()
                                 .setIndex(partition.partition())
                                 .setRecords(RecordBatches.toRecords(batch)));
             }
             byLeader.forEach((leader, data) -> requests.computeIfAbsent(
-                            leader, id -> new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000))
+                            leader,
+                            id -> new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000))
                     .topicData()
                     .add(new TopicProduceData().setName(topic).setPartitionData(data)));
         }

@@ -258,7 +258,8 @@ final class Targets {
         all.add(plain(catchUp + " peak RSS of a node", Side.AT_MOST, 384, 384, " MiB", catchUp, Trio.NODE_RSS));
         String resume = ClusterResumeRow.NAME;
         all.add(plain(resume + " after a kill", Side.AT_MOST, 10, 10, " s", resume, ClusterResumeRow.RESUMED));
-        all.add(plain(CLUSTER_STOP + " all written to", Side.AT_MOST, 10, 10, " s", CLUSTER_STOP, "written to after s"));
+        all.add(plain(
+                CLUSTER_STOP + " all written to", Side.AT_MOST, 10, 10, " s", CLUSTER_STOP, "written to after s"));
     }
 
     private static void sizes(List<Target> all) {

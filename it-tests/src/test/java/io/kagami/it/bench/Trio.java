@@ -44,11 +44,7 @@ record Trio(List<Integer> ports, List<Long> pids, Stop stop) implements AutoClos
         Map<String, String> config = new HashMap<>(Lab.everyBroker());
         config.put("min.insync.replicas", "2");
         ForkedKafka kafka = ForkedKafka.start(new ForkedKafka.Options(
-                Lab.KAFKA_VERSION,
-                NODES,
-                Directories.fresh(lab.dir("kafka-cluster")),
-                config,
-                Lab.KAFKA_HEAP));
+                Lab.KAFKA_VERSION, NODES, Directories.fresh(lab.dir("kafka-cluster")), config, Lab.KAFKA_HEAP));
         List<Integer> nodes = IntStream.rangeClosed(1, NODES).boxed().toList();
         List<Long> pids = nodes.stream().map(node -> kafka.process(node).pid()).toList();
         return new Trio(nodes.stream().map(kafka::port).toList(), pids, () -> {
@@ -81,10 +77,10 @@ record Trio(List<Integer> ports, List<Long> pids, Stop stop) implements AutoClos
                             "CONTROLLER",
                             "controller.quorum.voters",
                             voters,
-"default.replication.factor",
-Integer.toString(NODES),
-"min.insync.replicas",
-"2")));
+                            "default.replication.factor",
+                            Integer.toString(NODES),
+                            "min.insync.replicas",
+                            "2")));
         }
         for (KagamiServer node : nodes) {
             node.awaitServing();
@@ -105,7 +101,8 @@ Integer.toString(NODES),
     void kill(int node) {
         ProcessHandle process = ProcessHandle.of(pids.get(node - 1)).orElseThrow();
         process.destroyForcibly();
-        Wait.until("node " + node + " has ended", Duration.ofMinutes(1), Duration.ofMillis(1), () -> !process.isAlive());
+        Wait.until(
+                "node " + node + " has ended", Duration.ofMinutes(1), Duration.ofMillis(1), () -> !process.isAlive());
     }
 
     String bootstrap() {

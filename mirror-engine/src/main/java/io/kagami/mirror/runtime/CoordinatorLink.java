@@ -16,7 +16,7 @@ final class CoordinatorLink {
     private static final long PATIENCE_MS = 20_000;
 
     private static final long RETRY_MS = 100;
- private static final long WATCH_MS = 1_000;
+    private static final long WATCH_MS = 1_000;
     /** A controller election leaves the quorum without a leader for less than this. */
     private static final long NO_QUORUM_MS = 8_000;
 
@@ -45,16 +45,17 @@ final class CoordinatorLink {
         Call<T> call = new Call<>(work, timeoutMs, repeatable, new CompletableFuture<>());
         requests.add(call.response());
         mirror.executor().post(() -> {
- attempt(call, -1);
- watchQuorum(call, 0);
- });
+            attempt(call, -1);
+            watchQuorum(call, 0);
+        });
         return call.response();
     }
 
     /** Without a quorum, a coordinator that hangs is never fenced, and a dead one gets no successor. */
     private void watchQuorum(Call<?> call, long lostMs) {
         String quorum = mirror.leadership().quorumProblem();
-        boolean remote = mirror.leadership().coordinator(mirror.name()) != mirror.leadership().self();
+        boolean remote = mirror.leadership().coordinator(mirror.name())
+                != mirror.leadership().self();
         if (remote && !quorum.isEmpty() && lostMs >= NO_QUORUM_MS) {
             unavailable(call, "it has not responded");
         } else if (!call.response().isDone()) {

@@ -76,7 +76,8 @@ final class ClusterAuditor {
         if (topic.desiredIndex() != receipt.stopId()) {
             return;
         }
-        List<Integer> numbers = receipt.partitions().stream().map(PartitionReceipt::partition).toList();
+        List<Integer> numbers =
+                receipt.partitions().stream().map(PartitionReceipt::partition).toList();
         auditor.require(
                 Promise.ONE_STOP,
                 numbers.equals(IntStream.range(0, topic.partitions()).boxed().toList()),
@@ -84,7 +85,8 @@ final class ClusterAuditor {
         for (PartitionReceipt partition : receipt.partitions()) {
             MirrorPartition id = new MirrorPartition("m", topic.name(), topic.topicId(), partition.partition());
             LastPosition position = positions.get(List.of(id, receipt.stopId()));
-            auditor.require(Promise.ONE_STOP, world.broker.logs.get(id).writable, id + " has a receipt and is read-only");
+            auditor.require(
+                    Promise.ONE_STOP, world.broker.logs.get(id).writable, id + " has a receipt and is read-only");
             auditor.require(
                     Promise.ONE_STOP,
                     position == null || position.endOffset() == partition.lastMirroredOffset(),

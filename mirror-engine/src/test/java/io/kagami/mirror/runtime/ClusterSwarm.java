@@ -24,7 +24,8 @@ final class ClusterSwarm extends Swarm {
             Trouble.RECREATE_TOPIC,
             Trouble.DELETE_TOPIC);
 
-    private static final List<Trouble> OF_NODES = List.copyOf(EnumSet.range(Trouble.CRASH_NODE, Trouble.MOVE_COORDINATOR));
+    private static final List<Trouble> OF_NODES =
+            List.copyOf(EnumSet.range(Trouble.CRASH_NODE, Trouble.MOVE_COORDINATOR));
     private static final int TARGETED_FAULTS_MAX = 12;
 
     private final ClusterWorld cluster;
@@ -62,7 +63,8 @@ final class ClusterSwarm extends Swarm {
 
     /** Null before the first topic exists. */
     private MirrorPartition anyPartition() {
-        List<MirrorPartition> all = List.copyOf(cluster.controller.image().partitions().keySet());
+        List<MirrorPartition> all =
+                List.copyOf(cluster.controller.image().partitions().keySet());
         return all.isEmpty() ? null : all.get(sim.random.nextInt(all.size()));
     }
 

@@ -89,7 +89,10 @@ final class ClusterWorld extends SimWorld {
 
     /** The time until all nodes are back. */
     long silenceMs() {
-        return silentUntilMs.values().stream().mapToLong(until -> until - sim.nowMs()).max().orElse(0);
+        return silentUntilMs.values().stream()
+                .mapToLong(until -> until - sim.nowMs())
+                .max()
+                .orElse(0);
     }
 
     void crashNode(int id, long durationMs) {
@@ -146,7 +149,8 @@ final class ClusterWorld extends SimWorld {
         CompletableFuture<MirrorResponse> result = node.mirror
                 .link()
                 .call(FORWARD_TIMEOUT_MS + arguments.timeoutMs(), repeatable, peer -> peer.command(command, arguments))
-                .whenComplete((response, failure) -> sim.tell(() -> command + ": " + (failure == null ? response : failure)))
+                .whenComplete(
+                        (response, failure) -> sim.tell(() -> command + ": " + (failure == null ? response : failure)))
                 .toCompletableFuture();
         commands.add(() -> result.isDone() || node.crashed);
         return result;
@@ -169,7 +173,8 @@ final class ClusterWorld extends SimWorld {
                 .filter(topic -> topic.desired() == Desired.STOPPED)
                 .map(LocalTopic::name)
                 .collect(Collectors.toSet());
-        CompletableFuture<MirrorResponse> stop = send(node, Command.STOP, request).toCompletableFuture();
+        CompletableFuture<MirrorResponse> stop =
+                send(node, Command.STOP, request).toCompletableFuture();
         onDrain.run();
         meanwhile.run();
         awaitCommands();
@@ -191,15 +196,20 @@ final class ClusterWorld extends SimWorld {
         SimNode node = anyNode();
         SimImage known = node.image();
         long requestedAtMs = sim.nowMs();
-        node.mirror.link().call(FORWARD_TIMEOUT_MS, true, peer -> peer.describe(true)).thenAccept(description -> sim.after(0, () -> {
-            auditor.described(description, known, requestedAtMs);
-            claims.checkLags(description, requestedAtMs);
-        }));
+        node.mirror
+                .link()
+                .call(FORWARD_TIMEOUT_MS, true, peer -> peer.describe(true))
+                .thenAccept(description -> sim.after(0, () -> {
+                    auditor.described(description, known, requestedAtMs);
+                    claims.checkLags(description, requestedAtMs);
+                }));
     }
 
     @Override
     String diagnose(MirrorPartition id) {
         int leader = controller.image().leader(id).node();
-        return leader == Leadership.NONE ? "it has no leader" : "node " + leader + ": " + diagnose(node(leader).mirror, id);
+        return leader == Leadership.NONE
+                ? "it has no leader"
+                : "node " + leader + ": " + diagnose(node(leader).mirror, id);
     }
 }

@@ -55,8 +55,12 @@ final class NodeGroups implements LocalGroups {
         return node.callStore(() -> {
             SimImage image = world.network.storeImage();
             Map<At, Change> current = new HashMap<>(changes);
-            if (current.entrySet().removeIf(change -> change.getValue().partitionEpoch()
-                    < image.partition(image.id(change.getKey().topic(), change.getKey().partition())).leaderEpoch())) {
+            if (current.entrySet()
+                    .removeIf(change -> change.getValue().partitionEpoch()
+                            < image.partition(image.id(
+                                            change.getKey().topic(),
+                                            change.getKey().partition()))
+                                    .leaderEpoch())) {
                 world.auditor.count(Seen.FENCED_COMMIT);
             }
             Set<At> applied = world.groups.commitNow(group, current);
@@ -68,7 +72,8 @@ final class NodeGroups implements LocalGroups {
     @Override
     public CompletionStage<Void> fenceCommits(MirrorPartition partition) {
         return logs.position(partition)
-                .map(log -> logs.raiseLeaderEpoch(partition, log.leaderEpoch() + 1).<Void>thenApply(raised -> null))
+                .map(log ->
+                        logs.raiseLeaderEpoch(partition, log.leaderEpoch() + 1).<Void>thenApply(raised -> null))
                 .orElseGet(() -> CompletableFuture.failedFuture(notLeader()));
     }
 

@@ -89,7 +89,8 @@ final class NodeJournal implements MirrorJournal, SyncedOffsets {
                 .thenAccept(rows -> claims.merge(
                         partition,
                         new Claim(tenure, rows),
-                        (known, fresh) -> new Claim(Math.max(known.tenure(), tenure), known.rows().newer(rows))));
+                        (known, fresh) -> new Claim(
+                                Math.max(known.tenure(), tenure), known.rows().newer(rows))));
     }
 
     /** @param change is given the writer's tenure */
@@ -101,23 +102,29 @@ final class NodeJournal implements MirrorJournal, SyncedOffsets {
         return node.callStore(() -> {
                     if (world.network.storeImage().leader(id).tenureOf(node.id) != claim.tenure()) {
                         world.auditor.count(Seen.FENCED_WRITE);
-                        throw new Refused(Errors.FENCED_LEADER_EPOCH.code(), "the writer no longer leads the partition");
+                        throw new Refused(
+                                Errors.FENCED_LEADER_EPOCH.code(), "the writer no longer leads the partition");
                     }
                     return new Written<>(change.apply(claim.tenure()), stored(id));
                 })
                 .thenApply(written -> {
-                    claims.computeIfPresent(id, (key, known) -> new Claim(known.tenure(), known.rows().newer(written.rows())));
+                    claims.computeIfPresent(
+                            id,
+                            (key, known) ->
+                                    new Claim(known.tenure(), known.rows().newer(written.rows())));
                     return written.result();
                 });
     }
 
     @Override
     public Optional<PartitionState> state(MirrorPartition partition) {
-        return Optional.ofNullable(rows(partition.topicId(), partition.partition()).state());
+        return Optional.ofNullable(
+                rows(partition.topicId(), partition.partition()).state());
     }
 
     @Override
-    public CompletionStage<PartitionState> propose(MirrorPartition partition, PartitionState next, int expectedStateEpoch) {
+    public CompletionStage<PartitionState> propose(
+            MirrorPartition partition, PartitionState next, int expectedStateEpoch) {
         return write(partition, tenure -> store(partition, next, expectedStateEpoch, tenure))
                 .thenApply(outcome -> {
                     PartitionState accepted = outcome.orElseThrow(() -> new Fenced("the state epoch has changed"));
@@ -130,7 +137,8 @@ final class NodeJournal implements MirrorJournal, SyncedOffsets {
                 });
     }
 
-    private Optional<PartitionState> store(MirrorPartition id, PartitionState next, int expectedStateEpoch, int tenure) {
+    private Optional<PartitionState> store(
+            MirrorPartition id, PartitionState next, int expectedStateEpoch, int tenure) {
         PartitionState before = broker.states.get(id);
         if (expectedStateEpoch != (before == null ? 0 : before.stateEpoch())) {
             return Optional.empty();
@@ -203,7 +211,9 @@ final class NodeJournal implements MirrorJournal, SyncedOffsets {
         Map<Key, Long> ofGroups = new LinkedHashMap<>();
         values.forEach((key, value) -> {
             if (key.group() == null) {
-                writes.add(write(node.image().id(key.topicId(), key.partition()), tenure -> world.storedOffsets.put(key, value)));
+                writes.add(write(
+                        node.image().id(key.topicId(), key.partition()),
+                        tenure -> world.storedOffsets.put(key, value)));
             } else {
                 ofGroups.put(key, value);
             }

@@ -34,14 +34,16 @@ final class NodeMetadata implements LocalCluster {
                 submitted.add(change.get());
             }
             CompletableFuture<T> applied = new CompletableFuture<>();
-            submitted.get(0).whenComplete((value, failure) -> node.whenApplied(
-                    node.world.controller.image().index(), () -> {
-                        if (failure == null) {
-                            applied.complete(value);
-                        } else {
-                            applied.completeExceptionally(failure);
-                        }
-                    }));
+            submitted
+                    .get(0)
+                    .whenComplete((value, failure) ->
+                            node.whenApplied(node.world.controller.image().index(), () -> {
+                                if (failure == null) {
+                                    applied.complete(value);
+                                } else {
+                                    applied.completeExceptionally(failure);
+                                }
+                            }));
             return applied;
         });
     }
@@ -78,12 +80,17 @@ final class NodeMetadata implements LocalCluster {
 
     @Override
     public CompletionStage<LocalTopic> createMirrorTopic(
-            String mirror, String topic, Uuid sourceTopicId, Map<Integer, Integer> leaderEpoch, Map<String, String> configs) {
+            String mirror,
+            String topic,
+            Uuid sourceTopicId,
+            Map<Integer, Integer> leaderEpoch,
+            Map<String, String> configs) {
         return change(() -> broker.createMirrorTopic(mirror, topic, sourceTopicId, leaderEpoch, configs));
     }
 
     @Override
-    public CompletionStage<LocalTopic> adoptMirrorTopic(String mirror, String topic, Uuid sourceTopicId, Set<Permit> permits) {
+    public CompletionStage<LocalTopic> adoptMirrorTopic(
+            String mirror, String topic, Uuid sourceTopicId, Set<Permit> permits) {
         return change(() -> broker.adoptMirrorTopic(mirror, topic, sourceTopicId, permits));
     }
 
@@ -98,7 +105,8 @@ final class NodeMetadata implements LocalCluster {
     }
 
     @Override
-    public CompletionStage<Void> setDesired(String mirror, Collection<String> topics, Desired desired, Set<Permit> permits) {
+    public CompletionStage<Void> setDesired(
+            String mirror, Collection<String> topics, Desired desired, Set<Permit> permits) {
         return change(() -> broker.setDesired(mirror, topics, desired, permits));
     }
 

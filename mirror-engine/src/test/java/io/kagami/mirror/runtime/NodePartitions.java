@@ -93,7 +93,9 @@ final class NodePartitions implements InvocationHandler {
                 CompletableFuture.completedFuture(append(id, log, (long) arguments[1], (ByteBuffer) arguments[2]));
             // The broker does not check who asks for a new epoch.
             case "raiseLeaderEpoch" ->
-                published(world.broker.raiseLeaderEpoch(id, (int) arguments[1]).thenApply(raised -> SimBroker.positionOf(log)));
+                published(world.broker
+                        .raiseLeaderEpoch(id, (int) arguments[1])
+                        .thenApply(raised -> SimBroker.positionOf(log)));
             default -> withoutLog(method);
         };
     }

@@ -665,7 +665,9 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
         return change(() -> {
             boolean stopping = logs.keySet().stream()
                     .filter(id -> id.topic().equals(topic))
-                    .anyMatch(id -> states.get(id) == null || states.get(id).phase() != Phase.STOPPED || (replicated && !logs.get(id).writable));
+                    .anyMatch(id -> states.get(id) == null
+                            || states.get(id).phase() != Phase.STOPPED
+                            || (replicated && !logs.get(id).writable));
             if (stopping) {
                 throw new Refused((short) 10004, "its stop has not ended");
             }
@@ -824,7 +826,12 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
 
     static PartitionState withStateEpoch(PartitionState state, int epoch) {
         return new PartitionState(
-                state.phase(), epoch, state.previous(), state.retryAttempt(), state.errorMessage(), state.recoveryIndex());
+                state.phase(),
+                epoch,
+                state.previous(),
+                state.retryAttempt(),
+                state.errorMessage(),
+                state.recoveryIndex());
     }
 
     @Override

@@ -97,16 +97,16 @@ final class SimGroups implements LocalGroups {
     }
 
     Set<At> commitNow(String group, Map<At, Change> changes) {
-            Standing before = ofPartitions(group, changes.keySet());
-            Set<At> applied = new HashSet<>();
-            changes.forEach((at, change) -> {
-                if (change.appliesTo(before, at)) {
-                    look(group, at, before.offsets().get(at), change.to());
-                    groups.computeIfAbsent(group, g -> new HashMap<>()).put(at, change.to());
-                    applied.add(at);
-                }
-            });
-            return applied;
+        Standing before = ofPartitions(group, changes.keySet());
+        Set<At> applied = new HashSet<>();
+        changes.forEach((at, change) -> {
+            if (change.appliesTo(before, at)) {
+                look(group, at, before.offsets().get(at), change.to());
+                groups.computeIfAbsent(group, g -> new HashMap<>()).put(at, change.to());
+                applied.add(at);
+            }
+        });
+        return applied;
     }
 
     /** Simulated commits are durable at once, so this only takes time. */
@@ -129,15 +129,15 @@ final class SimGroups implements LocalGroups {
     }
 
     List<Rewound> rewindNow(At at, long toOffset, int leaderEpoch) {
-            List<Rewound> rewound = new ArrayList<>();
-            groups.forEach((group, offsets) -> {
-                Committed before = offsets.get(at);
-                if (before != null && before.offset() > toOffset) {
-                    offsets.put(at, new Committed(toOffset, leaderEpoch, before.metadata()));
-                    rewound.add(new Rewound(group, before.offset()));
-                }
-            });
-            return rewound;
+        List<Rewound> rewound = new ArrayList<>();
+        groups.forEach((group, offsets) -> {
+            Committed before = offsets.get(at);
+            if (before != null && before.offset() > toOffset) {
+                offsets.put(at, new Committed(toOffset, leaderEpoch, before.metadata()));
+                rewound.add(new Rewound(group, before.offset()));
+            }
+        });
+        return rewound;
     }
 
     @Override

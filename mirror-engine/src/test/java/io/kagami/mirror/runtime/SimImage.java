@@ -28,7 +28,8 @@ record SimImage(
 
     record Partition(Role leader, int leaderEpoch, boolean settled, boolean released) {}
 
-    private static final Partition UNKNOWN = new Partition(new Role(Leadership.NONE, Leadership.NONE), -1, false, false);
+    private static final Partition UNKNOWN =
+            new Partition(new Role(Leadership.NONE, Leadership.NONE), -1, false, false);
 
     Partition partition(MirrorPartition id) {
         return partitions.getOrDefault(id, UNKNOWN);

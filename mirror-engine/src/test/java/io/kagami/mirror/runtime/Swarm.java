@@ -254,7 +254,15 @@ class Swarm {
                 source.nodes.keySet().forEach(world::disconnect);
             }
             case QUOTA -> source.throttleMs = source.throttleMs > 0 ? 0 : sim.random.nextInt(3000);
-            case CRASH, FAIL_OVER, FOLLOWER, BEGIN_ANEW, CRASH_NODE, PAUSE_NODE, ISOLATE_NODE, MOVE_LEADER, MOVE_COORDINATOR -> here(trouble);
+            case CRASH,
+                    FAIL_OVER,
+                    FOLLOWER,
+                    BEGIN_ANEW,
+                    CRASH_NODE,
+                    PAUSE_NODE,
+                    ISOLATE_NODE,
+                    MOVE_LEADER,
+                    MOVE_COORDINATOR -> here(trouble);
             case PAUSE, RESUME, STOP, START, RECOVER -> command(trouble, "t" + sim.random.nextInt(3));
             case ALLOW_UNCLEAN -> allowUnclean("t" + sim.random.nextInt(3), sim.chance(0.7));
             case WRITE_HERE, COMMIT_THERE, COMMIT_HERE -> clients(trouble);

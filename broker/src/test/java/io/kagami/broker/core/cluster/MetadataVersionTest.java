@@ -99,7 +99,8 @@ class MetadataVersionTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"t, 2 2, 2, 0", "t, 2 3, 2, 0", "t, 3 3, 2, 1", "__mirror_state, 2 3, 1, 0", "__mirror_state, 3 3, 2, 1"})
+    @CsvSource({"t, 2 2, 2, 0", "t, 2 3, 2, 0", "t, 3 3, 2, 1", "__mirror_state, 2 3, 1, 0", "__mirror_state, 3 3, 2, 1"
+    })
     void aReassignmentKeepsItsOldEffectUntilAllNodesAreUpgraded(
             String topic, String versions, int replicas, int pendingTruncations) {
         registerAll(versions);
@@ -135,7 +136,8 @@ class MetadataVersionTest {
         cluster.apply(MIRROR_TOPIC);
         ClusterState state = cluster.state();
         TopicImage topic = state.topics().get("t");
-        ByteWriter out = new ByteWriter().int16(8).int64(state.index()).string(null).int64(0);
+        ByteWriter out =
+                new ByteWriter().int16(8).int64(state.index()).string(null).int64(0);
         out.int32(1).string("t").uuid(TOPIC).int64(topic.incarnation());
         out.list(topic.leaderEpochs(), out::int32).strings(Map.of());
         out.string("m").int8(0).uuid(TOPIC).int64(topic.desiredIndex()).int32(0);
@@ -162,10 +164,12 @@ class MetadataVersionTest {
         String partition = " 00000001 0000000000000001 0000000000000001 00000000 ";
         return Stream.of(
                 Arguments.of(
-                        new LogsTruncated(2, 3, List.of(new TruncationPoint(PARTITION, 4, new Truncation(5, -1), false))),
+                        new LogsTruncated(
+                                2, 3, List.of(new TruncationPoint(PARTITION, 4, new Truncation(5, -1), false))),
                         "0027 0000 " + broker + partition + "00000004 0000000000000005 ffffffff 00"),
                 Arguments.of(
-                        new LogsTruncated(2, 3, List.of(new TruncationPoint(PARTITION, 4, Truncation.restartAt(5), true))),
+                        new LogsTruncated(
+                                2, 3, List.of(new TruncationPoint(PARTITION, 4, Truncation.restartAt(5), true))),
                         "0027 0000 " + broker + partition + "00000004 0000000000000005 80000000 01"),
                 Arguments.of(
                         new TruncationsApplied(2, 3, List.of(new AppliedTruncation(PARTITION, 6))),

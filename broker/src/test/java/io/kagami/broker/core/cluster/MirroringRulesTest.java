@@ -135,8 +135,8 @@ class MirroringRulesTest {
                 new TopicGrown(TOPIC, 1, List.of(0), false),
                 new TopicDeleted(TOPIC),
                 new MirrorDeleted("m"));
-        assertThat(changes).allMatch(change -> ClusterRules.check(cluster.state(), change)
-                .isPresent());
+        assertThat(changes)
+                .allMatch(change -> ClusterRules.check(cluster.state(), change).isPresent());
         play("release");
         assertThat(changes)
                 .allMatch(change -> ClusterRules.check(cluster.state(), change).isEmpty());
@@ -215,7 +215,8 @@ class MirroringRulesTest {
         }
         new TreeMap<>(mirroring.pending()).forEach((replica, pending) -> {
             Truncation truncation = pending.truncation();
-            words.add(replica + ":" + truncation.offset() + (truncation.restarts() ? "" : "@" + truncation.lastEpoch()));
+            words.add(
+                    replica + ":" + truncation.offset() + (truncation.restarts() ? "" : "@" + truncation.lastEpoch()));
         });
         return String.join(" ", words);
     }
