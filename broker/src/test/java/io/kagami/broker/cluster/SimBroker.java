@@ -286,8 +286,9 @@ final class SimBroker {
             propose(new IsrsChanged(id, epoch, List.copyOf(changes.values())), image -> {
                 changingIsrs = false;
                 if (image != null) {
-                    changes.forEach((replica, change) -> {
-                        replica.state.onIsrChangeDecided(change);
+                    // A replica that the change has reassigned away serves nobody.
+ changes.keySet().removeIf(replica -> replicas.get(replica.id) != replica);
+ changes.forEach((replica, change) -> { replica.state.onIsrChangeDecided(change);
                         replica.audit();
                     });
                 }

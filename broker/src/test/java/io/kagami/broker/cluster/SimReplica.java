@@ -43,6 +43,9 @@ final class SimReplica {
     private final SimCluster world;
     private final SimBroker broker;
     private long fetchDueMs;
+ /** Counts requests and responses. As on a connection, a response is received once, and only for the last request. */
+ private long correlationId;
+
     /** Null unless this replica leads. */
     private SimMirrorLeader mirror;
     /** Whether the last point became due through an election, and not through the start of a mirror. */
@@ -172,12 +175,13 @@ final class SimReplica {
         fetchDueMs = world.nowMs + FETCH_TIMEOUT_MS;
         FollowerFetch fetch = new FollowerFetch(broker.id, broker.epoch, image.leaderEpoch(), offset, 0);
         int leaderId = image.leader();
+ long sent = ++correlationId;
         world.send(broker.id, leaderId, leader -> {
             SimReplica served = leader.replicas.get(id);
             Response response = served == null ? null : served.serve(fetch, lastEpoch);
             world.send(leaderId, broker.id, follower -> {
-                if (follower.replicas.get(id) == this) {
-                    onResponse(fetch, response);
+                if (follower.replicas.get(id) == this && correlationId == sent) { correlationId++;
+ onResponse(fetch, response);
                 }
             });
         });

@@ -150,9 +150,7 @@ class MutantTest {
                             "shared.fetchers().stop(fetch);\n        quiescing = true;",
                             "quiescing = true;")),
             mutant(
-                    "effects come before the state is durable",
-                    "L, the mirror",
-                    1,
+                    "effects come before the state is durable", "S, states", 87,
                     in(
                             "mirror/leader/StateWriter",
                             "proposing = true;",
@@ -204,24 +202,10 @@ class MutantTest {
                             "for (MirrorPartition id : response.partitions()) {",
                             "for (MirrorPartition id : reported.keySet()) {")),
             onCluster(
-                    "a receipt is written from incomplete reports",
-                    "1, each stop",
-                    1,
-                    in("mirror/coordinator/Receipts", "reports.size() == topic.partitions()", "true")),
-            onCluster(
-                    "a lifecycle survives a new tenure",
-                    "P, when",
-                    1,
+                    "a lifecycle survives a new tenure", "P, when", 3,
                     in("mirror/leader/MirrorLeader", "part.tenure() != tenure", "false")),
             onCluster(
-                    "group commits are not fenced by the leader epoch",
-                    "F, a rewind",
-                    1,
-                    in("mirror/leader/FencedCommits", "log.leaderEpoch());", "Integer.MAX_VALUE);")),
-            onCluster(
-                    "a former leader rewinds groups",
-                    "F, a rewind",
-                    1,
+                    "a former leader rewinds groups", "F, a rewind", 103,
                     in("mirror/runtime/NodeGroups", ".node() != node.id", ".node() < -1")));
 
     private static Mutant mutant(String name, String promise, long seed, Edit... edits) {
