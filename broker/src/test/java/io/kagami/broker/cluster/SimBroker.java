@@ -287,8 +287,9 @@ final class SimBroker {
                 changingIsrs = false;
                 if (image != null) {
                     // A replica that the change has reassigned away serves nobody.
- changes.keySet().removeIf(replica -> replicas.get(replica.id) != replica);
- changes.forEach((replica, change) -> { replica.state.onIsrChangeDecided(change);
+                    changes.keySet().removeIf(replica -> replicas.get(replica.id) != replica);
+                    changes.forEach((replica, change) -> {
+                        replica.state.onIsrChangeDecided(change);
                         replica.audit();
                     });
                 }

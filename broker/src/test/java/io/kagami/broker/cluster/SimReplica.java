@@ -43,8 +43,8 @@ final class SimReplica {
     private final SimCluster world;
     private final SimBroker broker;
     private long fetchDueMs;
- /** Counts requests and responses. As on a connection, a response is received once, and only for the last request. */
- private long correlationId;
+    /** Counts requests and responses. As on a connection, a response is received once, and only for the last request. */
+    private long correlationId;
 
     /** Null unless this replica leads. */
     private SimMirrorLeader mirror;
@@ -175,13 +175,14 @@ final class SimReplica {
         fetchDueMs = world.nowMs + FETCH_TIMEOUT_MS;
         FollowerFetch fetch = new FollowerFetch(broker.id, broker.epoch, image.leaderEpoch(), offset, 0);
         int leaderId = image.leader();
- long sent = ++correlationId;
+        long sent = ++correlationId;
         world.send(broker.id, leaderId, leader -> {
             SimReplica served = leader.replicas.get(id);
             Response response = served == null ? null : served.serve(fetch, lastEpoch);
             world.send(leaderId, broker.id, follower -> {
-                if (follower.replicas.get(id) == this && correlationId == sent) { correlationId++;
- onResponse(fetch, response);
+                if (follower.replicas.get(id) == this && correlationId == sent) {
+                    correlationId++;
+                    onResponse(fetch, response);
                 }
             });
         });

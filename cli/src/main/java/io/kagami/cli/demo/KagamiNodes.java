@@ -123,7 +123,8 @@ final class KagamiNodes implements AutoCloseable {
     }
 
     void kill(int id) {
-        for (KagamiChild node : List.copyOf(running)) { if (node.id() == id) {
+        for (KagamiChild node : List.copyOf(running)) {
+            if (node.id() == id) {
                 running.remove(node);
                 node.kill();
             }

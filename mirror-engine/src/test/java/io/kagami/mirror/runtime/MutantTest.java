@@ -150,7 +150,9 @@ class MutantTest {
                             "shared.fetchers().stop(fetch);\n        quiescing = true;",
                             "quiescing = true;")),
             mutant(
-                    "effects come before the state is durable", "S, states", 87,
+                    "effects come before the state is durable",
+                    "S, states",
+                    87,
                     in(
                             "mirror/leader/StateWriter",
                             "proposing = true;",
@@ -202,10 +204,14 @@ class MutantTest {
                             "for (MirrorPartition id : response.partitions()) {",
                             "for (MirrorPartition id : reported.keySet()) {")),
             onCluster(
-                    "a lifecycle survives a new tenure", "P, when", 3,
+                    "a lifecycle survives a new tenure",
+                    "P, when",
+                    3,
                     in("mirror/leader/MirrorLeader", "part.tenure() != tenure", "false")),
             onCluster(
-                    "a former leader rewinds groups", "F, a rewind", 103,
+                    "a former leader rewinds groups",
+                    "F, a rewind",
+                    103,
                     in("mirror/runtime/NodeGroups", ".node() != node.id", ".node() < -1")));
 
     private static Mutant mutant(String name, String promise, long seed, Edit... edits) {
