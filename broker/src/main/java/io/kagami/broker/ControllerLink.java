@@ -2,16 +2,20 @@ package io.kagami.broker;
 
 import io.kagami.broker.cluster.QuorumLink;
 import io.kagami.broker.config.ClusterConfig;
+import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.peer.ControllerChannel.Kind;
+import io.kagami.protocol.client.Connection;
 import io.kagami.raft.Node;
 import io.kagami.raft.Quorum;
 import io.kagami.raft.RaftConfig;
 import io.kagami.raft.StoreFault;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -28,6 +32,7 @@ final class ControllerLink implements QuorumLink {
     private final Consumer<String> onClusterId;
     private final Consumer<String> onStatus;
     private String clusterId;
+    private CompletableFuture<Void> holderProbe;
     private long warningDueNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(FIRST_WARNING_SECONDS);
 
     ControllerLink(
@@ -71,11 +76,34 @@ final class ControllerLink implements QuorumLink {
         if (!quorum.problem().isEmpty()) {
             reasons.add(0, quorum.problem());
         }
-        String status = "waiting for the controller quorum. " + String.join(" ", reasons);
-        onStatus.accept(status.strip());
+        report(("waiting for the controller quorum. " + String.join(" ", reasons)).strip());
+    }
+
+    /** A duplicate that only waited would take over the ID if its holder were restarted meanwhile, so it fails once the holder responds. */
+    @Override
+    public void onIdInUse(Registration holder, Registration self) {
+        report("waiting for the session of another node with node.id " + self.id()
+                + " to expire. Unless this node replaces that one, stop it and give it an unused node.id.");
+        if (!Collections.disjoint(holder.endpoints().values(), self.endpoints().values())) {
+            // The probe could reach this process.
+            return;
+        }
+        if (holderProbe == null || holderProbe.isCompletedExceptionally()) {
+            holderProbe = network.peers()
+                    .connect(holder.id())
+                    .thenAccept(Connection::close)
+                    .toCompletableFuture();
+        }
+        if (holderProbe.isDone() && !holderProbe.isCompletedExceptionally()) {
+            throw new StoreFault(Registration.idInUse(self.id()));
+        }
+    }
+
+    private void report(String status) {
+        onStatus.accept(status);
         if (System.nanoTime() - warningDueNanos >= 0) {
             warningDueNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(WARN_EVERY_SECONDS);
-            LOG.warn("This node is {}", status.strip());
+            LOG.warn("This node is {}", status);
         }
     }
 

@@ -104,7 +104,10 @@ class ClusterErrorsIT {
 
     @Test
     void aSecondNodeWithTheSameIdDoesNotJoin() {
-        assertRefused(cluster.outsider(2), "Another running node has node.id 2", "unused node.id");
+        KagamiProcess outsider = cluster.outsider(2);
+        // It must not wait for the holder's session: a restart of the holder meanwhile would give it the ID.
+        outsider.configure("broker.session.timeout.ms", "600000");
+        assertRefused(outsider, "Another running node has node.id 2", "unused node.id");
         assertThat(cluster.node(2).httpStatus("/health/ready")).isEqualTo(200);
     }
 

@@ -8,6 +8,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.raft.StoreFault;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -81,13 +82,17 @@ final class ClusterJoin {
      */
     long register(Registration node, long cleanEpoch, long patienceMs) {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
-        while (cluster.image()
-                        .brokers()
-                        .node(node.id())
-                        .filter(other -> isRunningRival(other, node))
-                        .isPresent()
-                && System.nanoTime() - deadline < 0) {
+        Optional<BrokerImage> predecessor = inAnotherDirectory(node);
+        while (predecessor.isPresent() && !predecessor.get().fenced() && System.nanoTime() - deadline < 0) {
+            link.onIdInUse(predecessor.get().registration(), node);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
+            predecessor = inAnotherDirectory(node);
+        }
+        if (predecessor.isPresent() && predecessor.get().fenced()) {
+            LOG.warn(
+                    "Node {} last ran with the directory ID {}. This node replaces it and copies its replicas from their leaders",
+                    node.id(),
+                    predecessor.get().registration().directoryId());
         }
         try {
             return await(() -> cluster.changeReplication(new BrokerRegistered(node, cleanEpoch)))
@@ -98,8 +103,10 @@ final class ClusterJoin {
         }
     }
 
-    private static boolean isRunningRival(BrokerImage registered, Registration node) {
-        return !registered.fenced() && !registered.registration().directoryId().equals(node.directoryId());
+    private Optional<BrokerImage> inAnotherDirectory(Registration node) {
+        return cluster.image().brokers().node(node.id()).filter(other -> !other.registration()
+                .directoryId()
+                .equals(node.directoryId()));
     }
 
     /** Repeats the proposal until it has an outcome. */

@@ -1,5 +1,6 @@
 package io.kagami.broker.cluster;
 
+import io.kagami.broker.core.cluster.Registration;
 import io.kagami.raft.Node;
 import io.kagami.raft.Quorum;
 import io.kagami.raft.RaftConfig;
@@ -27,6 +28,11 @@ public interface QuorumLink extends Transport {
         public void onWaiting(Quorum quorum) {
             throw new StoreFault(ClusterReader.NOT_OFFLINE);
         }
+
+        @Override
+        public void onIdInUse(Registration holder, Registration self) {
+            throw new StoreFault(ClusterReader.NOT_OFFLINE);
+        }
     };
 
     RaftConfig config(int nodeId, UUID directoryId);
@@ -36,4 +42,7 @@ public interface QuorumLink extends Transport {
 
     /** Called repeatedly while a starting node waits for the quorum. An exception ends the start. */
     void onWaiting(Quorum quorum);
+
+    /** Called repeatedly while a node with the same ID and another directory has a session. An exception ends the start. */
+    void onIdInUse(Registration holder, Registration self);
 }

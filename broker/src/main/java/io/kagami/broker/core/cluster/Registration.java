@@ -34,4 +34,9 @@ public record Registration(
     public Registration {
         endpoints = Map.copyOf(endpoints);
     }
+
+    /** The error message for a node whose ID another node holds. */
+    public static String idInUse(int id) {
+        return "Another running node has node.id " + id + ". Give this node an unused node.id, or stop the other one.";
+    }
 }

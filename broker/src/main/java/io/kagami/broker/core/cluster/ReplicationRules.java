@@ -42,10 +42,7 @@ public final class ReplicationRules {
                 known.isPresent() && known.get().registration().directoryId().equals(node.directoryId());
         // A single node holds the only copy of everything, so no other directory may take its place.
         if (known.isPresent() && !sameDirectory && (!known.get().fenced() || brokers.singleNode())) {
-            return refuse(
-                    Errors.DUPLICATE_BROKER_REGISTRATION,
-                    "Another running node has node.id " + node.id()
-                            + ". Give this node an unused node.id, or stop the other one.");
+            return refuse(Errors.DUPLICATE_BROKER_REGISTRATION, Registration.idInUse(node.id()));
         }
         if (known.isEmpty()
                 && !brokers.nodes().isEmpty()
