@@ -60,6 +60,7 @@ class MirrorClusterIT {
                     TOPICS.stream()
                             .map(topic -> new NewTopic(topic, PARTITIONS, (short) 3))
                             .toList());
+            assertEveryNodeKnowsANewMirror(source, cluster);
             cluster.mirror(MIRROR, source, TOPICS, "groups.sync.interval.ms=1000");
             injectFaultsUnderLoad(source, cluster, faults);
 
@@ -67,6 +68,24 @@ class MirrorClusterIT {
             assertNoLosses(cluster, anyNode());
 
             failOver(source, cluster);
+        }
+    }
+
+    /** The connections are opened first, so that the requests arrive while the other nodes are still applying the creation. */
+    private static void assertEveryNodeKnowsANewMirror(SourceKafka source, MirroringCluster cluster) {
+        cluster.nodes().awaitBrokers();
+        try (Operator first = new Operator(cluster.node(1));
+                Operator second = new Operator(cluster.node(2));
+                Operator third = new Operator(cluster.node(3))) {
+            List<Operator> nodes = List.of(first, second, third);
+            for (int round = 0; round < 9; round++) {
+                String name = "new-" + round;
+                nodes.get(round % 3).create(name, source.bootstrap());
+                assertThat(nodes.get((round + 1) % 3).describe(name).errorCode())
+                        .as("error code for %s", name)
+                        .isZero();
+                nodes.get((round + 2) % 3).delete(name);
+            }
         }
     }
 

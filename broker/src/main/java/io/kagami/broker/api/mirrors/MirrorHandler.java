@@ -104,6 +104,7 @@ public final class MirrorHandler {
                         engine::recover));
         handlers.put(PrivateApi.LIST_CLUSTER_MIRRORS.key(), this::list);
         handlers.put(PrivateApi.DESCRIBE_CLUSTER_MIRRORS.key(), this::describe);
+        handlers.replaceAll((key, handler) -> new CatchUpHandler(cluster, handler));
         return handlers;
     }
 

@@ -1,0 +1,65 @@
+package io.kagami.broker.api.mirrors;
+
+import io.kagami.broker.api.Handler;
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.net.Session;
+import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.PrivateMessage;
+import io.kagami.protocol.Request;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Delays a mirror request until this node runs the mirrors that it names, which another node may just have created. A barrier costs a metadata
+ * record, so it is used only if the local image would refuse the request or may be too old for a deletion.
+ */
+final class CatchUpHandler implements Handler {
+    private static final Logger LOG = LoggerFactory.getLogger(CatchUpHandler.class);
+
+    private final Cluster cluster;
+    private final Handler handler;
+
+    CatchUpHandler(Cluster cluster, Handler handler) {
+        this.cluster = cluster;
+        this.handler = handler;
+    }
+
+    @Override
+    public CompletionStage<ApiMessage> handle(Request request, Session session) {
+        ClusterImage image = cluster.image();
+        if (image.brokers().singleNode()) {
+            return handler.handle(request, session);
+        }
+        Body body = ((PrivateMessage) request.body()).body();
+        boolean mayBeStale = body instanceof DeleteClusterMirrorRequest
+                || !image.mirrors().keySet().containsAll(named(body));
+        CompletionStage<?> caughtUp = mayBeStale && cluster.quorum().problem().isEmpty()
+                ? cluster.barrier()
+                : cluster.published(image.index());
+        return caughtUp.handle((done, failure) -> {
+                    if (failure != null) {
+                        LOG.warn("A mirror request uses metadata that may be stale: {}", failure.toString());
+                    }
+                    return handler.handle(request, session);
+                })
+                .thenCompose(response -> response);
+    }
+
+    private static List<String> named(Body body) {
+        if (body instanceof MirrorTopicsRequest topics) {
+            return List.of(topics.mirror());
+        }
+        if (body instanceof AlterClusterMirrorRequest alteration) {
+            return List.of(alteration.mirror());
+        }
+        return body instanceof DescribeClusterMirrorsRequest description ? description.mirrors() : List.of();
+    }
+}
