@@ -2,17 +2,11 @@ package io.kagami.broker.cluster;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
-import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicGrown;
 import io.kagami.broker.core.cluster.ClusterRecordCodec;
 import io.kagami.broker.core.cluster.ClusterSnapshot;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.raft.ReplicatedMachine;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -26,24 +20,18 @@ import java.util.function.BiConsumer;
 final class ClusterMachine implements ReplicatedMachine {
     static final int PROPOSAL_BYTES = 16;
 
-    /** Bounds what a replay of the whole log holds on to. */
-    private static final int TOGETHER_MAX = 256;
-
     /** Hears the outcome of every applied proposal, after the listeners. */
     interface Outcomes {
         void applied(long session, long number, ClusterState before, ClusterState.Applied applied);
     }
 
-    private record Untold(long session, long number, ClusterState before, ClusterState.Applied applied) {}
-
     private final Outcomes outcomes;
     private final Executor publisher;
     private final List<BiConsumer<ClusterImage, ClusterImage>> listeners = new CopyOnWriteArrayList<>();
-    /** Applied, and neither the listeners nor those who wait know. */
-    private final List<Untold> untold = new ArrayList<>();
-
-    /** Whether those are topics that go. */
-    private boolean deleting;
+    /** The latest records, which further ones may join; null after a snapshot. Used on the Raft loop. */
+    private Publication newest;
+    /** Whether the publisher has been given {@link #newest}. */
+    private boolean submitted = true;
 
     private final IndexWaiters waiters = new IndexWaiters();
 
@@ -91,52 +79,37 @@ final class ClusterMachine implements ReplicatedMachine {
         } catch (IllegalStateException e) {
             throw new IllegalStateException("entry " + index + " of the metadata log: " + e.getMessage(), e);
         }
-        boolean many = comesInNumbers(record);
-        boolean deletes = record instanceof TopicDeleted;
-        // never told together: a topic that goes and one that comes, perhaps under its name
-        if (!many || deletes != deleting) {
-            applied();
-        }
-        deleting = deletes;
-        untold.add(new Untold(session, number, latest, applied));
+        Publication.Kind kind = Publication.Kind.of(record);
+        Publication.Entry next = new Publication.Entry(session, number, latest, applied);
         latest = applied.state();
-        if (!many || untold.size() >= TOGETHER_MAX) {
+        if (newest == null || !newest.add(kind, next)) {
+            applied();
+            newest = new Publication(kind, next);
+            submitted = false;
+        }
+        if (kind == Publication.Kind.SINGLE) {
             applied();
         }
-    }
-
-    /**
-     * Topics are created, changed and deleted, and leader epochs raised, by the thousand: those that became durable together are told
-     * together, so that hundreds of logs are made or deleted at once. Every other change is told by itself.
-     */
-    private static boolean comesInNumbers(ClusterRecord record) {
-        return record instanceof TopicCreated
-                || record instanceof TopicGrown
-                || record instanceof TopicConfigChanged
-                || record instanceof TopicDeleted
-                || record instanceof LeaderEpochRaised;
     }
 
     @Override
     public void applied() {
-        if (untold.isEmpty()) {
-            return;
+        if (!submitted) {
+            submitted = true;
+            Publication publication = newest;
+            publisher.execute(() -> publish(publication.take()));
         }
-        List<Untold> told = List.copyOf(untold);
-        untold.clear();
-        ClusterState before = told.get(0).before();
-        ClusterState after = latest;
-        boolean changed =
-                told.stream().anyMatch(each -> each.applied().refusal().isEmpty());
-        publisher.execute(() -> {
-            if (changed) {
-                publish(before, after);
-            } else {
-                state = after;
-                waiters.reached(after.index());
-            }
-            told.forEach(each -> outcomes.applied(each.session(), each.number(), each.before(), each.applied()));
-        });
+    }
+
+    private void publish(List<Publication.Entry> entries) {
+        ClusterState after = entries.get(entries.size() - 1).applied().state();
+        if (entries.stream().anyMatch(each -> each.applied().refusal().isEmpty())) {
+            publish(entries.get(0).before(), after);
+        } else {
+            state = after;
+            waiters.reached(after.index());
+        }
+        entries.forEach(each -> outcomes.applied(each.session(), each.number(), each.before(), each.applied()));
     }
 
     private void publish(ClusterState before, ClusterState after) {
@@ -159,6 +132,7 @@ final class ClusterMachine implements ReplicatedMachine {
     @Override
     public void restore(long index, byte[] snapshot) {
         applied();
+        newest = null;
         ClusterState before = latest;
         ClusterState restored = ClusterSnapshot.decode(snapshot);
         if (restored.index() > index) {

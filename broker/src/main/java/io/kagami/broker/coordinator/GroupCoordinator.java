@@ -3,6 +3,7 @@ package io.kagami.broker.coordinator;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.TopicChange;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.ConsumerLimits;
 import io.kagami.broker.core.group.GroupLimits;
@@ -80,15 +81,8 @@ public final class GroupCoordinator implements AutoCloseable {
                 || before.brokerConfigs() != after.brokerConfigs()) {
             shards.open().forEach(ShardHost::imageChanged);
         }
-        if (before.topics() == after.topics()) {
-            return;
-        }
-        for (TopicImage was : before.topics().values()) {
-            // A node that catches up from a snapshot sees a deletion and a creation in one step.
-            TopicImage now = after.topics().get(was.name());
-            if (now == null || now.incarnation() != was.incarnation()) {
-                shards.open().forEach(host -> host.topicDeleted(was.name(), after.index()));
-            }
+        for (TopicImage topic : TopicChange.deleted(before, after)) {
+            shards.open().forEach(host -> host.topicDeleted(topic.name(), after.index()));
         }
     }
 

@@ -6,6 +6,7 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.Mirroring;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.TopicChange;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.core.mirror.StoreKey;
@@ -85,15 +86,32 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
 
     private void onImage(ClusterImage before, ClusterImage after) {
         local.onImage(before, after);
-        if (before.topics() != after.topics()) {
-            claims.keySet().removeIf(id -> after.partition(id)
-                    .filter(led -> led.ledBy(cluster.nodeId()))
-                    .isEmpty());
+        for (TopicChange change : TopicChange.between(before, after)) {
+            if (change.before() != null) {
+                dropLostClaims(change.before());
+            }
         }
         offsets.keySet().retainAll(after.mirrors().keySet());
         if (StoredKeys.anyEnded(before, after)) {
             offsets.values().forEach(copy -> copy.keySet().removeIf(key -> !StoredKeys.isCurrent(after, key)));
         }
+    }
+
+    private void dropLostClaims(TopicImage topic) {
+        for (int partition = 0; partition < topic.partitions(); partition++) {
+            dropUnlessLed(new PartitionId(topic.id(), partition));
+        }
+    }
+
+    private void dropUnlessLed(PartitionId id) {
+        claims.computeIfPresent(
+                id,
+                (key, claim) -> cluster.image()
+                                .partition(id)
+                                .filter(led -> led.ledBy(cluster.nodeId()))
+                                .isPresent()
+                        ? claim
+                        : null);
     }
 
     @Override
@@ -127,10 +145,14 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
         if (led == null) {
             return refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "this node does not lead " + partition);
         }
-        return read(id).thenAccept(rows -> claims.merge(
-                id,
-                new Claim(led.electedEpoch(), rows),
-                (known, fresh) -> new Claim(Math.max(known.tenure(), fresh.tenure()), newer(known.rows(), rows))));
+        return read(id).thenAccept(rows -> {
+            claims.merge(
+                    id,
+                    new Claim(led.electedEpoch(), rows),
+                    (known, fresh) -> new Claim(Math.max(known.tenure(), fresh.tenure()), newer(known.rows(), rows)));
+            // The leadership may have ended during the read.
+            dropUnlessLed(id);
+        });
     }
 
     private static Rows newer(Rows known, Rows fresh) {

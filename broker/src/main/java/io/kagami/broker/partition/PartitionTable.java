@@ -7,6 +7,7 @@ import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationChange.Failure;
 import io.kagami.broker.core.cluster.ReplicationPolicy;
+import io.kagami.broker.core.cluster.TopicChange;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.log.LogDirectory;
@@ -158,25 +159,31 @@ public final class PartitionTable implements Partitions {
             first = false;
             setAsideStrangers(after);
         }
-        Map<LogName, LocalPartition> byName = new HashMap<>(tables.byName);
+        List<TopicChange> changes = TopicChange.between(before, after);
         List<CompletableFuture<Void>> work = new ArrayList<>();
-        List<LocalPartition> gone = new ArrayList<>();
-        for (TopicImage old : before.topics().values()) {
-            TopicImage now = after.topics().get(old.name());
-            if (!old.equals(now)) {
-                remove(old, now, byName, gone);
+
+        Map<LogName, LocalPartition> gone = new HashMap<>();
+        for (TopicChange change : changes) {
+            if (change.before() != null) {
+                collectRemoved(change.before(), change.after(), gone);
             }
         }
         if (!gone.isEmpty()) {
-            publish(byName);
-            gone.forEach(each -> work.add(onLoop(each, () -> delete(each))));
+            publish(Map.of(), gone);
+            gone.values().forEach(each -> work.add(onLoop(each, () -> delete(each))));
             await(work);
             work.clear();
         }
         Set<LogName> lost = starting && !after.brokers().singleNode() ? missingLogs(after) : Set.of();
-        createTogether(before, after, starting);
+        List<TopicImage> changed = changes.stream()
+                .map(TopicChange::after)
+                .filter(Objects::nonNull)
+                .toList();
+        createTogether(changed, starting);
         Map<LogName, LocalPartition> made = new java.util.concurrent.ConcurrentHashMap<>();
-        for (TopicImage topic : after.topics().values()) {
+        boolean sameDefaults = before.brokerConfigs().equals(after.brokerConfigs())
+                && before.brokers().equals(after.brokers());
+        for (TopicImage topic : sameDefaults ? changed : after.topics().values()) {
             TopicImage old = before.topics().get(topic.name());
             boolean same = old != null && old.id().equals(topic.id());
             if (!same
@@ -196,8 +203,7 @@ public final class PartitionTable implements Partitions {
                                     : directory.stoppedCleanly(name) ? null : Failure.RECOVERED));
         }
         if (!made.isEmpty()) {
-            byName.putAll(made);
-            publish(byName);
+            publish(made, Map.of());
         }
     }
 
@@ -225,16 +231,12 @@ public final class PartitionTable implements Partitions {
     }
 
     /** Logs of new topics share what creating costs, and no partition loop waits for the disk. What fails here is tried again alone. */
-    private void createTogether(ClusterImage before, ClusterImage after, boolean starting) {
-        if (before.topics() == after.topics()
-                || (starting && directory.incomplete().isPresent())) {
+    private void createTogether(List<TopicImage> changed, boolean starting) {
+        if (starting && directory.incomplete().isPresent()) {
             return;
         }
         List<NewLog> wanted = new ArrayList<>();
-        for (TopicImage topic : after.topics().values()) {
-            if (topic.equals(before.topics().get(topic.name()))) {
-                continue;
-            }
+        for (TopicImage topic : changed) {
             LogOptions options = logOptions.apply(topic.name(), topic.configs());
             for (int i = 0; i < topic.partitions(); i++) {
                 LogName name = new LogName(topic.name(), i);
@@ -250,22 +252,27 @@ public final class PartitionTable implements Partitions {
         }
     }
 
-    private void publish(Map<LogName, LocalPartition> byName) {
-        Map<Key, LocalPartition> byId = new HashMap<>();
-        byName.values().forEach(each -> byId.put(new Key(each.topicId(), each.partition()), each));
+    private void publish(Map<LogName, LocalPartition> added, Map<LogName, LocalPartition> removed) {
         // Map.copyOf probes linearly, which is slow for the adjacent hashes of numbered topics and partitions.
-        tables = new Tables(new HashMap<>(byName), byId);
+        Tables next = new Tables(new HashMap<>(tables.byName), new HashMap<>(tables.byId));
+        removed.forEach((name, partition) -> {
+            next.byName.remove(name);
+            next.byId.remove(new Key(partition.topicId(), partition.partition()));
+        });
+        added.forEach((name, partition) -> {
+            next.byName.put(name, partition);
+            next.byId.put(new Key(partition.topicId(), partition.partition()), partition);
+        });
+        tables = next;
     }
 
-    /** Takes out the replicas of a topic that was deleted, or that were reassigned to other brokers. */
-    private void remove(
-            TopicImage old, TopicImage now, Map<LogName, LocalPartition> byName, List<LocalPartition> gone) {
+    /** Finds the replicas of a topic that was deleted, or that were reassigned to other brokers. */
+    private void collectRemoved(TopicImage old, TopicImage now, Map<LogName, LocalPartition> gone) {
         boolean deleted = now == null || !now.id().equals(old.id()) || now.incarnation() != old.incarnation();
         for (int i = 0; i < old.partitions(); i++) {
-            LocalPartition partition =
-                    deleted || !now.partition(i).hostedBy(node.id()) ? byName.remove(new LogName(old.name(), i)) : null;
-            if (partition != null) {
-                gone.add(partition);
+            LogName name = new LogName(old.name(), i);
+            if ((deleted || !now.partition(i).hostedBy(node.id())) && tables.byName.containsKey(name)) {
+                gone.put(name, tables.byName.get(name));
             }
         }
     }

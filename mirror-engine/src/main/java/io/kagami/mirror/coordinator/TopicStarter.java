@@ -36,7 +36,7 @@ import org.apache.kafka.common.protocol.Errors;
 final class TopicStarter {
     /** Enough topics to amortize metadata writes and directory fsyncs. */
     private static final int TOPICS_AT_ONCE = 128;
-    /** The first batch is small, so that mirroring begins while other topics are created. */
+    /** The first batch of a large start is small, so that mirroring begins while the configs of the other topics are read. */
     private static final int TOPICS_FIRST = 16;
 
     private final MirrorContext mirror;
@@ -186,6 +186,25 @@ final class TopicStarter {
             done.accept(List.of());
             return;
         }
+        if (names.size() > TOPICS_AT_ONCE) {
+            List<String> rest = names.subList(TOPICS_FIRST, names.size());
+            startBatch(
+                    names.subList(0, TOPICS_FIRST),
+                    metadata,
+                    permits,
+                    first -> startBatch(
+                            rest,
+                            metadata,
+                            permits,
+                            others -> done.accept(Stream.concat(first.stream(), others.stream())
+                                    .toList())));
+        } else {
+            startBatch(names, metadata, permits, done);
+        }
+    }
+
+    private void startBatch(
+            List<String> names, ClusterMetadata metadata, Set<Permit> permits, Consumer<List<TopicResult>> done) {
         overrides.read(names, byTopic -> new Batch(names, metadata, byTopic, permits, done).more());
     }
 
@@ -215,8 +234,12 @@ final class TopicStarter {
         }
 
         void more() {
-            int most = results.size() < TOPICS_FIRST ? TOPICS_FIRST : TOPICS_AT_ONCE;
-            while (running < most && !left.isEmpty()) {
+
+            // Each metadata change costs a pass over the mirror's partitions, so the window is refilled in large steps.
+            if (running > TOPICS_AT_ONCE / 2) {
+                return;
+            }
+            while (running < TOPICS_AT_ONCE && !left.isEmpty()) {
                 running++;
                 String name = left.poll();
                 mirror.executor()

@@ -5,7 +5,7 @@ import io.kagami.broker.api.fetch.FetchReader.Found;
 import io.kagami.broker.api.fetch.FetchSessions.Turn;
 import io.kagami.broker.api.fetch.FetchSessions.Wanted;
 import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.cluster.TopicChange;
 import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
@@ -130,15 +130,7 @@ public final class FetchHandler implements Handler {
 
     /** The listener of the cluster: sessions end with the topics that they have. */
     public void follow(ClusterImage before, ClusterImage after) {
-        if (before.topics() == after.topics()) {
-            return;
-        }
-        for (TopicImage was : before.topics().values()) {
-            TopicImage now = after.topics().get(was.name());
-            if (now == null || now.incarnation() != was.incarnation()) {
-                sessions.end(was.name(), was.id(), was.partitions());
-            }
-        }
+        TopicChange.deleted(before, after).forEach(topic -> sessions.end(topic.name(), topic.id(), topic.partitions()));
     }
 
     /** The broker stops: whoever waits is answered now with what there is, and nobody waits any more. */

@@ -2,11 +2,14 @@ package io.kagami.broker.core.cluster;
 
 import java.util.AbstractMap;
 import java.util.AbstractSet;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -60,6 +63,38 @@ final class ChunkedMap<K, V> extends AbstractMap<K, V> {
         Map<K, V> changed = new HashMap<>(chunks[chunk]);
         changed.remove(key);
         return replaced(chunk, changed, -1);
+    }
+
+    /** The keys whose values differ. Chunks that both maps share are skipped. */
+    @SuppressWarnings("ReferenceEquality") // identity is what makes the comparison cheap
+    static <K, V> List<K> changedKeys(Map<K, V> before, Map<K, V> after) {
+        List<K> keys = new ArrayList<>();
+        if (before == after) {
+            return keys;
+        }
+        if (before instanceof ChunkedMap<K, V> old && after instanceof ChunkedMap<K, V> now) {
+            for (int i = 0; i < CHUNKS; i++) {
+                if (old.chunks[i] != now.chunks[i]) {
+                    compare(old.chunks[i], now.chunks[i], keys);
+                }
+            }
+        } else {
+            compare(before, after, keys);
+        }
+        return keys;
+    }
+
+    private static <K, V> void compare(Map<K, V> before, Map<K, V> after, List<K> changed) {
+        before.forEach((key, value) -> {
+            if (!Objects.equals(value, after.get(key))) {
+                changed.add(key);
+            }
+        });
+        for (K key : after.keySet()) {
+            if (!before.containsKey(key)) {
+                changed.add(key);
+            }
+        }
     }
 
     private ChunkedMap<K, V> replaced(int chunk, Map<K, V> changed, int grown) {

@@ -1,9 +1,9 @@
 package io.kagami.broker.core.mirror;
 
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.TopicChange;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.LastPosition;
-import java.util.Objects;
 
 /** Which records of {@code __mirror_state} still belong to a topic. The others are ignored and deleted. */
 public final class StoredKeys {
@@ -32,12 +32,12 @@ public final class StoredKeys {
 
     /** Whether a topic was deleted or has left its mirror, so that records may have become obsolete. */
     public static boolean anyEnded(ClusterImage before, ClusterImage after) {
-        return before.topics() != after.topics()
-                && before.topics().values().stream().anyMatch(was -> {
-                    TopicImage now = after.topics().get(was.name());
-                    return now == null
-                            || now.incarnation() != was.incarnation()
-                            || (was.mirror() != null && !Objects.equals(was.mirror(), now.mirror()));
-                });
+        return TopicChange.between(before, after).stream().anyMatch(change -> change.deletes() || leavesMirror(change));
+    }
+
+    private static boolean leavesMirror(TopicChange change) {
+        return change.before() != null
+                && change.before().mirror() != null
+                && !change.before().mirror().equals(change.after().mirror());
     }
 }

@@ -1,0 +1,90 @@
+package io.kagami.broker.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.broker.core.cluster.ClusterRecord;
+import io.kagami.broker.core.cluster.ClusterRecordCodec;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** How records are batched for a publisher that is behind. */
+class ClusterMachineTest {
+    private final List<Runnable> queued = new ArrayList<>();
+    private final List<Long> outcomes = new ArrayList<>();
+    private final List<Integer> topicCounts = new ArrayList<>();
+    private final ClusterMachine machine =
+            new ClusterMachine((session, number, before, applied) -> outcomes.add(number), queued::add);
+    private long index;
+
+    @BeforeEach
+    void listen() {
+        machine.listen((before, after) -> topicCounts.add(after.topics().size()));
+        topicCounts.clear();
+    }
+
+    private void commit(ClusterRecord record) {
+        byte[] bytes = ClusterRecordCodec.encode(record);
+        index++;
+        machine.apply(
+                index,
+                ByteBuffer.allocate(ClusterMachine.PROPOSAL_BYTES + bytes.length)
+                        .putLong(1)
+                        .putLong(index)
+                        .put(bytes)
+                        .array());
+        machine.applied();
+    }
+
+    private void create(int number) {
+        commit(new ClusterRecord.TopicCreated(
+                "t" + number, new Uuid(7, number), List.of(0), Map.of(), null, Uuid.ZERO_UUID));
+    }
+
+    private void publish() {
+        queued.forEach(Runnable::run);
+        queued.clear();
+        assertThat(machine.state().index()).isEqualTo(index);
+        assertThat(outcomes).isEqualTo(LongStream.rangeClosed(1, index).boxed().toList());
+    }
+
+    @Test
+    void topicsThatAreCreatedWhileThePublisherIsBusyShareChanges() {
+        for (int number = 0; number < Publication.RECORDS_MAX + 10; number++) {
+            create(number);
+        }
+        publish();
+        create(1000);
+        publish();
+
+        assertThat(topicCounts)
+                .containsExactly(Publication.RECORDS_MAX, Publication.RECORDS_MAX + 10, Publication.RECORDS_MAX + 11);
+    }
+
+    @Test
+    void aDeletionNeverSharesAChangeWithACreation() {
+        create(1);
+        create(2);
+        commit(new ClusterRecord.TopicDeleted(new Uuid(7, 1)));
+        commit(new ClusterRecord.TopicDeleted(new Uuid(7, 2)));
+        create(1);
+        publish();
+
+        assertThat(topicCounts).containsExactly(2, 0, 1);
+    }
+
+    @Test
+    void aRecordDoesNotOvertakeASnapshot() {
+        create(1);
+        machine.restore(index, machine.snapshot());
+        create(2);
+        publish();
+
+        assertThat(topicCounts).containsExactly(1, 1, 2);
+    }
+}
