@@ -34,11 +34,9 @@ final class MirrorChanges implements AutoCloseable {
         this.cluster = cluster;
         this.clock = clock;
         this.later = later;
-        this.truncations = new ChangeBatcher<>(
-                cluster,
-                points -> new LogsTruncated(
-                        cluster.nodeId(), cluster.image().brokers().epoch(cluster.nodeId()), points));
-        this.releases = new ChangeBatcher<>(cluster, MirrorsReleased::new);
+        this.truncations = new ChangeBatcher<>(points -> cluster.changeReplication(
+                new LogsTruncated(cluster.nodeId(), cluster.image().brokers().epoch(cluster.nodeId()), points)));
+        this.releases = new ChangeBatcher<>(batch -> cluster.changeReplication(new MirrorsReleased(batch)));
     }
 
     /**
