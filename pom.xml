@@ -152,6 +152,8 @@
               <!-- -path: Chronicle's manifest lists jars that are not beside it; -processing: no processor claims JUnit's annotations -->
               <arg>-Xlint:all,-processing,-path</arg>
               <arg>-Werror</arg>
+              <!-- Linking the default invokedynamic concatenations takes a noticeable part of a cold start. -->
+              <arg>-XDstringConcat=inline</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-Xplugin:ErrorProne -Xep:FutureReturnValueIgnored:OFF -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:MissingOverride:ERROR -Xep:EqualsGetClass:ERROR -Xep:IntLongMath:ERROR -Xep:DefaultCharset:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:ReferenceEquality:ERROR -Xep:ThreadJoinLoop:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:StringSplitter:OFF -XepExcludedPaths:.*/target/generated-.*</arg>

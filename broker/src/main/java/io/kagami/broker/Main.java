@@ -5,6 +5,7 @@ import io.kagami.log.StorageFault;
 import io.kagami.raft.StoreFault;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.lang.management.ManagementFactory;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
@@ -12,7 +13,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.time.InstantSource;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -24,16 +25,30 @@ public final class Main {
     static final int FAILED = 1;
     static final int USAGE = 2;
 
-    private static final Logger LOG = LoggerFactory.getLogger(Main.class);
     private static final String HELP = "usage: kagami server [--config] FILE [--override key=value]...";
 
     private Main() {}
 
     public static void main(String[] args) throws InterruptedException {
+        initializeLibraries();
         int code = run(args, System.err);
         if (code != OK) {
             System.exit(code);
         }
+    }
+
+    /**
+     * Configuring Logback is the longest step of a start, so libraries that do not log are initialized meanwhile. A class that asked for a logger
+     * before the join would get a substitute.
+     */
+    private static void initializeLibraries() throws InterruptedException {
+        Thread logging = new Thread(LoggerFactory::getILoggerFactory, "logging-setup");
+        logging.start();
+        ApiKeys.clientApis();
+        ManagementFactory.getOperatingSystemMXBean();
+        ManagementFactory.getMemoryPoolMXBeans();
+        ServerArguments.parse("server.properties");
+        logging.join();
     }
 
     /** Returns only when the broker has not started. */
@@ -60,7 +75,7 @@ public final class Main {
         } catch (IOException e) {
             err.println("kagami: " + e.getMessage());
         } catch (RuntimeException | Error e) {
-            LOG.error("the broker cannot start", e);
+            LoggerFactory.getLogger(Main.class).error("the broker cannot start", e);
         }
         return FAILED;
     }
@@ -80,7 +95,7 @@ public final class Main {
 
     /** After a bug nothing in memory can be trusted; the logs and the metadata are recovered at the next start. */
     private static void fatal(String what, Throwable failure) {
-        LOG.error("{}; terminating the broker", what, failure);
+        LoggerFactory.getLogger(Main.class).error("{}; terminating the broker", what, failure);
         Runtime.getRuntime().halt(FAILED);
     }
 }

@@ -1,7 +1,6 @@
 package io.kagami.log.segment;
 
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.OptionalLong;
 
 /** Every file name of one partition directory, both directions. Names are Apache Kafka's: 20 digits of base offset and a suffix. */
@@ -28,7 +27,8 @@ public final class FileNames {
     private FileNames() {}
 
     public static Path of(Path directory, long baseOffset, String suffix) {
-        return directory.resolve(String.format(Locale.ROOT, "%020d", baseOffset) + suffix);
+        String digits = Long.toString(baseOffset);
+        return directory.resolve("0".repeat(DIGITS - digits.length()) + digits + suffix);
     }
 
     /** The base offset in the name of a file with this suffix; empty for any other name. */
