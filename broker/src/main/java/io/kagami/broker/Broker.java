@@ -609,7 +609,8 @@ public final class Broker implements AutoCloseable {
         bound.forEach((name, address) -> listeners.add(name + "://" + text(address)));
         String version = Broker.class.getPackage().getImplementationVersion();
         return "Kagami " + (version == null ? "(development)" : version) + ", node " + config.nodeId() + " of cluster "
-                + cluster.image().clusterId() + ", listeners " + String.join(",", listeners)
+                + cluster.image().clusterId() + ", listeners "
+                + (listeners.isEmpty() ? "none for clients" : String.join(",", listeners))
                 + (metricsAddress == null ? "" : ", metrics http://" + text(metricsAddress)) + ", transport "
                 + Transports.name();
     }

@@ -88,16 +88,15 @@ final class ClusterJoin {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
             predecessor = inAnotherDirectory(node);
         }
-        if (predecessor.isPresent() && predecessor.get().fenced()) {
-            LOG.warn(
-                    "Node {} last ran with the directory ID {}. This node replaces it and copies its replicas from their leaders",
-                    node.id(),
-                    predecessor.get().registration().directoryId());
-        }
         try {
-            return await(() -> cluster.changeReplication(new BrokerRegistered(node, cleanEpoch)))
+            long epoch = await(() -> cluster.changeReplication(new BrokerRegistered(node, cleanEpoch)))
                     .brokers()
                     .epoch(node.id());
+            predecessor.ifPresent(replaced -> LOG.warn(
+                    "Node {} last ran with the directory ID {}. This node replaces it and copies its replicas from their leaders",
+                    node.id(),
+                    replaced.registration().directoryId()));
+            return epoch;
         } catch (Refused e) {
             throw new StoreFault(e.getMessage(), e);
         }

@@ -43,7 +43,7 @@ public final class Demo implements AutoCloseable {
 
     private static final String MIRROR = "demo";
     /** Covers a stop, which can wait for a coordinator and for partition leaders. */
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(70);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(105);
 
     private static final int FRAME_BYTES_MAX = 256 * 1024 * 1024;
 

@@ -120,7 +120,8 @@ final class PendingStop {
                 .map(part -> part.id().partition() + " (" + part.note() + ")")
                 .toList();
         if (!unknown.isEmpty()) {
-            return "the state of partition " + Texts.some(unknown) + " is unknown; use --force to fail over anyway";
+            return "the state is unknown for " + (unknown.size() == 1 ? "partition " : "partitions ")
+                    + Texts.some(unknown) + "; use --force to fail over anyway";
         }
         boolean recopying =
                 topic.permits().contains(Permit.RECOPY) || topic.permits().contains(Permit.FROM_SCRATCH);

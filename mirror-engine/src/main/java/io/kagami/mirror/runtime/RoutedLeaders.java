@@ -37,7 +37,7 @@ import org.apache.kafka.common.protocol.Errors;
  * absent. Used on the mirror's loop only.
  */
 final class RoutedLeaders implements PartitionLeaders {
-    /** For what a node knows by heart. Describe waits this long for one that hangs. */
+    /** For what a node has in memory. Describe waits this long for one that hangs. */
     private static final long STATUS_TIMEOUT_MS = 3_000;
     /** For what needs the source, a disk or another coordinator. */
     private static final long WORK_TIMEOUT_MS = 60_000;

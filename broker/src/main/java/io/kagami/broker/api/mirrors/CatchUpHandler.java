@@ -2,12 +2,14 @@ package io.kagami.broker.api.mirrors;
 
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.CurrentImage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.Request;
@@ -19,16 +21,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Delays a mirror request until this node runs the mirrors that it names, which another node may just have created. A barrier costs a metadata
- * record, so it is used only if the local image would refuse the request or may be too old for a deletion.
+ * record, so it is used only if the local image would refuse the request or may be too old for a deletion or a listing.
  */
 final class CatchUpHandler implements Handler {
     private static final Logger LOG = LoggerFactory.getLogger(CatchUpHandler.class);
 
     private final Cluster cluster;
+    private final CurrentImage currentImage;
     private final Handler handler;
 
     CatchUpHandler(Cluster cluster, Handler handler) {
         this.cluster = cluster;
+        this.currentImage = new CurrentImage(cluster);
         this.handler = handler;
     }
 
@@ -40,9 +44,10 @@ final class CatchUpHandler implements Handler {
         }
         Body body = ((PrivateMessage) request.body()).body();
         boolean mayBeStale = body instanceof DeleteClusterMirrorRequest
+                || body instanceof ListClusterMirrorsRequest
                 || !image.mirrors().keySet().containsAll(named(body));
         CompletionStage<?> caughtUp = mayBeStale && cluster.quorum().problem().isEmpty()
-                ? cluster.barrier()
+                ? currentImage.get()
                 : cluster.published(image.index());
         return caughtUp.handle((done, failure) -> {
                     if (failure != null) {
