@@ -22,11 +22,15 @@ import org.slf4j.LoggerFactory;
 final class Controller {
     private static final Logger LOG = LoggerFactory.getLogger(Controller.class);
     private static final long GROW_EVERY_MS = 1_000;
+    private static final long HEARTBEATS_LEFT = 3;
 
     private final RaftCluster cluster;
     private final ClusterConfig config;
     /** Null unless this node leads. */
     private BrokerSessions sessions;
+
+    /** The last other node that led the quorum; -1 if there was none since this node did. */
+    private int predecessor = -1;
 
     private long term;
     private long rebalancedMs;
@@ -49,10 +53,14 @@ final class Controller {
         ClusterImage image = cluster.applied();
         if (!quorum.leading() || image.brokers().singleNode()) {
             sessions = null;
+            if (quorum.leaderId() >= 0 && quorum.leaderId() != cluster.nodeId()) {
+                predecessor = quorum.leaderId();
+            }
             return;
         }
         if (sessions == null || term != quorum.term()) {
             sessions = new BrokerSessions(config.sessionTimeoutMs());
+            inheritPredecessor(quorum, image, nowMs);
             term = quorum.term();
             rebalancedMs = nowMs;
         }
@@ -76,6 +84,22 @@ final class Controller {
                                 .ifPresent(this::propose));
             }
         }
+    }
+
+    /**
+     * The previous controller sent Raft messages to this node all the time, so its silence during the election counts against its session. It keeps
+     * enough of the session to find the new controller if it is alive.
+     */
+    private void inheritPredecessor(Quorum quorum, ClusterImage image, long nowMs) {
+        long countedMaxMs = Math.max(0, config.sessionTimeoutMs() - HEARTBEATS_LEFT * config.heartbeatIntervalMs());
+        for (Quorum.Peer voter : quorum.voters()) {
+            if (voter.node().id() == predecessor && voter.silentMs() > 0) {
+                image.brokers()
+                        .node(predecessor)
+                        .ifPresent(node -> sessions.inherit(node, nowMs - Math.min(voter.silentMs(), countedMaxMs)));
+            }
+        }
+        predecessor = -1;
     }
 
     /** A change that fails is due again at a later tick. */

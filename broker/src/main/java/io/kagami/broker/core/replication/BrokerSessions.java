@@ -24,6 +24,11 @@ public final class BrokerSessions {
                 node, (id, known) -> known.brokerEpoch() == brokerEpoch ? new Session(brokerEpoch, nowMs) : known);
     }
 
+    /** Begins the session of a node as of the time it was last heard. Call it before the first {@link #expire}. */
+    public void inherit(BrokerImage node, long heardMs) {
+        sessions.put(node.id(), new Session(node.epoch(), heardMs));
+    }
+
     /** The nodes to fence. One that stays unfenced is returned again after another timeout. */
     public List<BrokerFenced> expire(Brokers brokers, long nowMs) {
         sessions.entrySet().removeIf(session -> brokers.node(session.getKey())

@@ -3,6 +3,7 @@ package io.kagami.broker.core.replication;
 import static io.kagami.broker.core.cluster.TestCluster.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.core.cluster.Brokers;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
 import io.kagami.broker.core.cluster.TestCluster;
 import org.junit.jupiter.api.Test;
@@ -19,6 +20,20 @@ class ControllerDecisionsTest {
         assertThat(sessions.expire(cluster.state().brokers(), 56_001))
                 .extracting(BrokerFenced::broker)
                 .containsExactly(2, 3);
+    }
+
+    @Test
+    void anInheritedSessionExpiresEarlierUnlessItsNodeReturns() {
+        TestCluster cluster = TestCluster.of(3);
+        Brokers brokers = cluster.state().brokers();
+        BrokerSessions sessions = new BrokerSessions(6_000);
+        sessions.inherit(brokers.node(2).orElseThrow(), 47_000);
+        sessions.inherit(brokers.node(3).orElseThrow(), 47_000);
+        assertThat(sessions.expire(brokers, 50_000)).isEmpty();
+        sessions.onHeartbeat(3, cluster.epoch(3), 52_000);
+        assertThat(sessions.expire(brokers, 53_001))
+                .extracting(BrokerFenced::broker)
+                .containsExactly(2);
     }
 
     @Test
