@@ -4,6 +4,7 @@ import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationChange;
@@ -62,10 +63,12 @@ public final class ReplicationLoop implements AutoCloseable {
     private final ScheduledThreadPoolExecutor thread;
     private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
     private final AtomicBoolean reportQueued = new AtomicBoolean();
+    private final AtomicBoolean followQueued = new AtomicBoolean();
 
     private PartitionTable partitions;
     private ReplicaFetchers fetchers;
     private List<Replica> replicated = List.of();
+    private ClusterImage followed = ClusterState.EMPTY;
     private long heartbeatDueMs;
     private long reportDueMs;
     private boolean reporting;
@@ -119,8 +122,11 @@ public final class ReplicationLoop implements AutoCloseable {
                 },
                 0);
         cluster.listen((before, after) -> {
+            if (!before.brokers().equals(after.brokers())) {
+                schedule(() -> onBrokersChanged(after), 0);
+            }
             if (!after.brokers().singleNode() || !before.brokers().equals(after.brokers())) {
-                schedule(() -> onImage(before, after), 0);
+                followSoon();
             }
         });
         return unfenced;
@@ -139,25 +145,34 @@ public final class ReplicationLoop implements AutoCloseable {
                 TimeUnit.MILLISECONDS);
     }
 
-    private void onImage(ClusterImage before, ClusterImage after) {
-        logMembership(before, after);
-        if (after.brokers().epoch(cluster.nodeId()) == brokerEpoch
-                && !after.brokers().node(cluster.nodeId()).orElseThrow().fenced()) {
+    private void onBrokersChanged(ClusterImage image) {
+        if (!image.brokers().singleNode()) {
+            LOG.info("Active nodes: {}; fenced: {}", nodeIds(image, false), nodeIds(image, true));
+        }
+        if (image.brokers().epoch(cluster.nodeId()) == brokerEpoch
+                && !image.brokers().node(cluster.nodeId()).orElseThrow().fenced()) {
             unfenced.complete(null);
         }
-        if (before.topics() != after.topics() && !leaving) {
+    }
+
+    /** Any thread. Metadata changes in quick succession share one pass over the replicas. */
+    private void followSoon() {
+        if (followQueued.compareAndSet(false, true)) {
+            schedule(this::follow, 0);
+        }
+    }
+
+    private void follow() {
+        followQueued.set(false);
+        ClusterImage image = cluster.image();
+        if (followed.topics() != image.topics() && !leaving) {
             replicated = partitions.replicas().stream()
                     .filter(replica -> replica.role().image().replicas().size() > 1)
                     .toList();
             fetchers.follow(replicated);
         }
+        followed = image;
         report();
-    }
-
-    private static void logMembership(ClusterImage before, ClusterImage after) {
-        if (!after.brokers().singleNode() && !before.brokers().equals(after.brokers())) {
-            LOG.info("Active nodes: {}; fenced: {}", nodeIds(after, false), nodeIds(after, true));
-        }
     }
 
     private static List<Integer> nodeIds(ClusterImage image, boolean fenced) {
@@ -270,11 +285,11 @@ public final class ReplicationLoop implements AutoCloseable {
         if (replica.mode() == Partition.Mode.OFFLINE) {
             return LocalReplica.offline(replica.id());
         }
-        PartitionImage followed = replica.role().image();
+        PartitionImage known = replica.role().image();
         return LocalReplica.of(
                 replica.id(),
                 cluster.nodeId(),
-                followed,
+                known,
                 replica.view(),
                 replica.role().unreported(),
                 replica.truncatedIndex());

@@ -92,11 +92,15 @@ final class Receipts {
             if (topic.desired() == Desired.STOPPED
                     && of(topic) == null
                     && !inWork.contains(new Key(topic.topicId(), topic.desiredIndex()))
-                    && mirror.partitionsOf(topic).stream().allMatch(mirror.leadership()::released)) {
+                    && isReleased(topic)) {
                 onWritable(topic.name());
             }
         }
         mirror.executor().after(POLL_MS, this::poll);
+    }
+
+    private boolean isReleased(LocalTopic topic) {
+        return mirror.partitionsOf(topic).stream().allMatch(mirror.leadership()::released);
     }
 
     void onDrained(Map<MirrorPartition, StopFigures> confirmed) {
@@ -109,7 +113,8 @@ final class Receipts {
                 .topic(name)
                 .filter(local -> local.desired() == Desired.STOPPED)
                 .orElse(null);
-        if (topic == null) {
+        // Each leader reports its own partitions, so only the last report is worth a request to all of them.
+        if (topic == null || (!mirror.leadership().singleNode() && !isReleased(topic))) {
             return;
         }
         leaders.statuses(List.of(name), statuses -> {
