@@ -2,14 +2,17 @@ package io.kagami.mirror.runtime;
 
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import java.util.ArrayList;
-import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The requests that one mirror has not responded to. They fail when it closes, because its loop then drops their tasks. Thread-safe. */
 final class OpenRequests {
-    private final IdentityHashMap<CompletableFuture<?>, Boolean> open = new IdentityHashMap<>();
+    /** Ordered, so that a seed determines a simulation. */
+    private final Set<CompletableFuture<?>> open = new LinkedHashSet<>();
+
     private boolean closed;
 
     void add(CompletableFuture<?> response) {
@@ -22,7 +25,7 @@ final class OpenRequests {
 
     private synchronized boolean register(CompletableFuture<?> response) {
         if (!closed) {
-            open.put(response, true);
+            open.add(response);
         }
         return !closed;
     }
@@ -35,7 +38,7 @@ final class OpenRequests {
         List<CompletableFuture<?>> responses;
         synchronized (this) {
             closed = true;
-            responses = new ArrayList<>(open.keySet());
+            responses = new ArrayList<>(open);
         }
         responses.forEach(OpenRequests::fail);
     }
