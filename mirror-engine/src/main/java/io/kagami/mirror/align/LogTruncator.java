@@ -6,8 +6,11 @@ import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Salvaged;
 import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.MirrorPartition;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -27,6 +30,8 @@ final class LogTruncator {
     private static final long EPOCH_RETRY_MS = 200;
 
     private final MirrorContext mirror;
+    /** Runs that may still retract their ledger entry. The partition's next run waits, because it would share that entry. */
+    private final Map<MirrorPartition, CompletableFuture<Void>> undecided = new HashMap<>();
 
     /**
      * One truncation.
@@ -57,50 +62,86 @@ final class LogTruncator {
 
     /** Exactly one of the callbacks runs, unless {@code current} has become false. */
     void run(PartitionAlignment part, Plan plan, BooleanSupplier current, Runnable done, Consumer<Throwable> failed) {
+        CompletableFuture<Void> decided = new CompletableFuture<>();
+        CompletableFuture<Void> earlier = undecided.put(part.id(), decided);
+        Runnable onDecided = () -> {
+            undecided.remove(part.id(), decided);
+            decided.complete(null);
+        };
+        Runnable record =
+                () -> record(part, plan, current, onDecided, () -> truncate(part, plan, current, done, failed), failed);
+        if (earlier == null) {
+            record.run();
+        } else {
+            earlier.thenRun(() -> (current.getAsBoolean() ? record : onDecided).run());
+        }
+    }
+
+    /**
+     * The steps before the truncation.
+     *
+     * @param onDecided runs once this run can no longer retract its ledger entry
+     */
+    private void record(
+            PartitionAlignment part,
+            Plan plan,
+            BooleanSupplier current,
+            Runnable onDecided,
+            Runnable truncate,
+            Consumer<Throwable> failed) {
+        Consumer<Throwable> abandon = failure -> {
+            onDecided.run();
+            if (current.getAsBoolean()) {
+                failed.accept(failure);
+            }
+        };
         Optional<Position> local = mirror.local().position(part.id());
         if (local.isEmpty()) {
-            failed.accept(new IllegalStateException("the destination log is not open"));
+            abandon.accept(new IllegalStateException("the destination log is not open"));
             return;
         }
         Position at = local.get();
+        int tenure = mirror.leadership().tenure(part.id());
         CompletionStage<LedgerEntry> before = rewind(part, plan)
                 .thenCompose(groups -> salvage(part, plan, at))
                 .thenCompose(salvaged -> mirror.ledger().add(entry(part, plan, at, salvaged)));
         mirror.onLoop(
                 before,
                 entry -> {
-                    Runnable cancelled = () -> takeBack(plan, at, entry);
+                    // After an election, another leader may have made the same truncation under this entry.
+                    Runnable cancelled = () -> {
+                        if (tenure == mirror.leadership().tenure(part.id())) {
+                            takeBack(plan, at, entry, onDecided);
+                        } else {
+                            onDecided.run();
+                        }
+                    };
+                    Runnable proceed = () -> {
+                        truncate.run();
+                        onDecided.run();
+                    };
                     if (current.getAsBoolean()) {
-                        lower(
-                                part,
-                                plan,
-                                current,
-                                () -> truncate(part, plan, current, done, failed),
-                                cancelled,
-                                failed);
+                        lower(part, plan, current, proceed, cancelled, abandon);
                     } else {
                         cancelled.run();
                     }
                 },
-                failure -> {
-                    if (current.getAsBoolean()) {
-                        failed.accept(failure);
-                    }
-                });
+                abandon);
     }
 
     /** Retracts the entry of a cancelled truncation. A retention gap is a loss in any case, and a repeated run may follow a completed truncation. */
-    private void takeBack(Plan plan, Position at, LedgerEntry entry) {
-        if (plan.kind() != Kind.RETENTION_GAP && removesRecords(plan, at)) {
-            mirror.ledger().takeBack(entry, mirror.executor().nowMs()).whenComplete((nothing, failure) -> {
-                if (failure != null) {
-                    LOG.atWarn()
-                            .addKeyValue("entry", entry)
-                            .setCause(failure)
-                            .log("Failed to correct a loss ledger entry for a truncation that did not happen");
-                }
-            });
+    private void takeBack(Plan plan, Position at, LedgerEntry entry, Runnable then) {
+        if (plan.kind() == Kind.RETENTION_GAP || !removesRecords(plan, at)) {
+            then.run();
+            return;
         }
+        mirror.onLoop(mirror.ledger().takeBack(entry, mirror.executor().nowMs()), done -> then.run(), failure -> {
+            LOG.atWarn()
+                    .addKeyValue("entry", entry)
+                    .setCause(failure)
+                    .log("Failed to correct a loss ledger entry for a truncation that did not happen");
+            then.run();
+        });
     }
 
     private static boolean removesRecords(Plan plan, Position at) {
@@ -120,11 +161,7 @@ final class LogTruncator {
                 mirror.journal().lowerPositions(part.id().topicId(), part.id().partition(), plan.truncateTo()),
                 current,
                 lowered -> (current.getAsBoolean() ? done : cancelled).run(),
-                failure -> {
-                    if (current.getAsBoolean()) {
-                        failed.accept(failure);
-                    }
-                });
+                failed);
     }
 
     private void truncate(

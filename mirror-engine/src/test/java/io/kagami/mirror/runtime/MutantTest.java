@@ -209,6 +209,12 @@ class MutantTest {
                     3,
                     in("mirror/leader/MirrorLeader", "part.tenure() != tenure", "false")),
             onCluster(
+                    "a cancelled truncation retracts the ledger entry of its successor",
+                    "R, what",
+                    1982,
+                    in("mirror/align/LogTruncator", "earlier == null", "true"),
+                    in("mirror/align/LogTruncator", "tenure == mirror.leadership().tenure(part.id())", "true")),
+            onCluster(
                     "a former leader rewinds groups",
                     "F, a rewind",
                     103,
