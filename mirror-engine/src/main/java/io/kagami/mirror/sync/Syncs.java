@@ -26,6 +26,7 @@ public final class Syncs {
     private final SyncedGroups synced;
     private final GroupSync groupSync;
     private final GroupComparison comparison;
+    private final ReceiptOffsets receiptOffsets;
     private final OffsetClamp clamp;
     private final SyncTimer groups;
     private final SyncTimer configs;
@@ -43,6 +44,7 @@ public final class Syncs {
         this.synced = new SyncedGroups(mirror);
         this.groupSync = new GroupSync(mirror, source, synced, leaders);
         this.comparison = new GroupComparison(mirror, leaders, synced);
+        this.receiptOffsets = new ReceiptOffsets(comparison::compare);
         this.clamp = new OffsetClamp(mirror, leaders, synced);
         this.groups = new SyncTimer(mirror, MirrorMeters.GROUPS, () -> groupsEveryMs(mirror), this::groupRound);
     }
@@ -77,7 +79,7 @@ public final class Syncs {
 
     /** Reads the topic's group offsets for its receipt, and updates its {@link #differences}. */
     public void groupOffsets(LocalTopic topic, Consumer<List<GroupComparison.Row>> done) {
-        comparison.compare(List.of(topic), done);
+        receiptOffsets.read(topic, done);
     }
 
     /** Drops what was kept about the topic's groups for its receipt. */
