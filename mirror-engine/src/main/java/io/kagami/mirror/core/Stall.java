@@ -14,7 +14,8 @@ public enum Stall {
     THROTTLED("a source quota or a mirror throttle delays fetch requests"),
     LINK_BUSY("the backlogs of other partitions fill the link to the source"),
     REPLICATION("the followers have not replicated the fetched records; check the ISR and min.insync.replicas"),
-    NO_DATA("the source returns no usable records for the partition");
+    NO_DATA("the source returns no usable records for the partition"),
+    NO_LEADER("the destination partition has no leader; start the nodes that have its replicas");
 
     private final String text;
 

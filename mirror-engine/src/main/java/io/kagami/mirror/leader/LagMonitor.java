@@ -7,6 +7,7 @@ import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Progress;
 import io.kagami.mirror.core.Stall;
 import io.kagami.mirror.fetch.PartitionFetch;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
@@ -18,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -41,6 +43,9 @@ final class LagMonitor {
     private final Map<PartitionLifecycle, Sample> polled = new HashMap<>();
     private final Map<PartitionLifecycle, Stall> stalls = new HashMap<>();
     private Map<PartitionLifecycle, Progress> progress = Map.of();
+    /** Active partitions without a leader, and since when. No node runs them, so every node reports them. */
+    private final Map<MirrorPartition, Long> leaderless = new HashMap<>();
+
     private MirrorExecutor.Cancel timer = () -> {};
     private long polledAtMs;
     private boolean polling;
@@ -91,7 +96,13 @@ final class LagMonitor {
                     LagMeters.Lag::plus);
         }
         progress = next;
-
+        List<Stall> reasons = new ArrayList<>(stalls.values());
+        leaderless.forEach((id, sinceMs) -> {
+            topics.merge(id.topic(), new LagMeters.Lag(0, 1, sinceMs), LagMeters.Lag::plus);
+            if (Progress.since(sinceMs).stalled(nowMs)) {
+                reasons.add(Stall.NO_LEADER);
+            }
+        });
         boolean hangs = polling && nowMs - polledAtMs > POLL_MS && source.silentMs() > SILENT_MS_MAX;
         mirror.meters()
                 .lag()
@@ -101,7 +112,7 @@ final class LagMonitor {
                                 && source.silentMs() != Long.MAX_VALUE
                                 && !hangs,
                         topics,
-                        stalls.values());
+                        reasons);
         poll(unmeasured, nowMs);
         // Many partitions are visited less often, so that an idle broker's cost stays constant.
         timer = mirror.executor()
@@ -119,6 +130,11 @@ final class LagMonitor {
         return Optional.ofNullable(polled.get(part))
                 .map(poll -> new SourceEnd(poll.sourceEnd(), clock.nowMs() - (clock.elapsedMs() - poll.atMs())))
                 .filter(end -> end.measuredAtMs() > part.fetch().fetchedEnd().measuredAtMs());
+    }
+
+    void leaderless(Set<MirrorPartition> partitions) {
+        leaderless.keySet().retainAll(partitions);
+        partitions.forEach(id -> leaderless.putIfAbsent(id, mirror.executor().elapsedMs()));
     }
 
     void remove(PartitionLifecycle part) {

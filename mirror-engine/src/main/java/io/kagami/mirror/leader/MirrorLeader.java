@@ -95,6 +95,7 @@ public final class MirrorLeader implements PartitionLeaders {
             return;
         }
         Map<MirrorPartition, Integer> tenures = new HashMap<>();
+        Set<MirrorPartition> leaderless = new HashSet<>();
         int active = 0;
         int activeHere = 0;
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
@@ -105,9 +106,13 @@ public final class MirrorLeader implements PartitionLeaders {
                     activeHere += topic.desired() == Desired.MIRRORING ? 1 : 0;
                     tenures.put(id, tenure);
                     lead(id, tenure, topic);
+                } else if (topic.desired() != Desired.STOPPED
+                        && mirror.leadership().leader(id) == Leadership.NONE) {
+                    leaderless.add(id);
                 }
             }
         }
+        shared.lag().leaderless(leaderless);
         loading.keySet().retainAll(tenures.keySet());
         partitions.all().stream()
                 .filter(part -> !tenures.containsKey(part.id()))

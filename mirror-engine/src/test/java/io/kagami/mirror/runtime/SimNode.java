@@ -19,6 +19,7 @@ import java.util.function.UnaryOperator;
 final class SimNode implements Leadership {
     final int id;
     final ClusterWorld world;
+    final SimpleMeterRegistry registry = new SimpleMeterRegistry();
     final Sim.SimExecutor executor;
     final SimClient client;
     final Mirror mirror;
@@ -51,7 +52,7 @@ final class SimNode implements Leadership {
                 new NodeLedger(this),
                 new NodeGroups(this),
                 journal,
-                new MirrorMeters(new SimpleMeterRegistry(), "m", executor));
+                new MirrorMeters(registry, "m", executor));
         mirror = new Mirror(
                 context,
                 new FlightBudget(SimWorld.OPTIONS.inFlightBytesMax()),
