@@ -11,6 +11,7 @@ import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.runtime.Auditor.Promise;
 import io.kagami.mirror.status.MirrorPeer.Command;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.TopicResult;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -43,6 +44,8 @@ final class ClusterWorld extends SimWorld {
     private final Map<Integer, Long> silentUntilMs = new HashMap<>();
     /** Whether each command has ended. */
     private final List<BooleanSupplier> commands = new ArrayList<>();
+
+    private final List<CompletableFuture<?>> starts = new ArrayList<>();
 
     ClusterWorld(long seed) {
         super(seed);
@@ -153,6 +156,9 @@ final class ClusterWorld extends SimWorld {
                         (response, failure) -> sim.tell(() -> command + ": " + (failure == null ? response : failure)))
                 .toCompletableFuture();
         commands.add(() -> result.isDone() || node.crashed);
+        if (command == Command.START) {
+            starts.add(result);
+        }
         return result;
     }
 
@@ -173,6 +179,7 @@ final class ClusterWorld extends SimWorld {
                 .filter(topic -> topic.desired() == Desired.STOPPED)
                 .map(LocalTopic::name)
                 .collect(Collectors.toSet());
+        boolean mayRestart = starts.stream().anyMatch(start -> !start.isDone());
         CompletableFuture<MirrorResponse> stop =
                 send(node, Command.STOP, request).toCompletableFuture();
         onDrain.run();
@@ -181,10 +188,19 @@ final class ClusterWorld extends SimWorld {
         if (!stop.isDone() || stop.isCompletedExceptionally()) {
             return new MirrorResponse((short) 0, null, List.of(), List.of());
         }
-        stop.join().topics().stream()
+        // A start that a paused node has held back may have undone the drain since.
+        List<TopicResult> results = stop.join().topics().stream()
+                .filter(result -> !mayRestart
+                        || broker.topic(result.topic()).map(LocalTopic::desired).orElse(null) == Desired.STOPPED)
+                .toList();
+        results.stream()
                 .filter(result -> result.errorCode() == 0 && !stoppedBefore.contains(result.topic()))
                 .forEach(result -> auditor.drained(result.topic(), requestedAtMs));
-        return stop.join();
+        return new MirrorResponse(
+                stop.join().errorCode(),
+                stop.join().errorMessage(),
+                results,
+                stop.join().warnings());
     }
 
     /** The response is checked when it arrives. */
