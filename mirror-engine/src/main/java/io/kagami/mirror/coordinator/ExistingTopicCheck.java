@@ -104,10 +104,13 @@ final class ExistingTopicCheck {
                             + "other; use --from-scratch to truncate all of them and mirror the topic again"));
         }
         if (!problems.isEmpty()) {
+            String reason = preview.diverged().isEmpty() && preview.unrelated().isEmpty()
+                    ? "the destination's records could not be compared with the source's"
+                    : "destination records would be truncated";
             done.accept(new TopicResult(
                     topic.name(),
                     Errors.INVALID_REQUEST.code(),
-                    "not started, because destination records would be truncated: " + String.join("; ", problems)));
+                    "not started, because " + reason + ": " + String.join("; ", problems)));
             return;
         }
         adopt(preview.permitted());

@@ -128,9 +128,8 @@ final class PendingStop {
         if (recopying
                 && statuses.of(topic.name()).stream()
                         .anyMatch(part -> part.fetch().caughtUpAtMs() < 0)) {
-            return "the topic is being recopied and is not known to have caught up; kagami ledger --mirror "
-                    + mirror.name()
-                    + " lists the salvage files with its previous records. Use --force to fail over anyway";
+            return "the topic is being recopied and is not known to have caught up; if its previous records were already truncated, kagami ledger --mirror "
+                    + mirror.name() + " lists their salvage files. Use --force to fail over anyway";
         }
         List<String> which = statuses.of(topic.name()).stream()
                 .filter(part -> part.state() != null && part.state().unsettled())

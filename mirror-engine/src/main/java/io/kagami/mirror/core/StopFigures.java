@@ -64,7 +64,7 @@ public record StopFigures(long sourceEnd, long measuredAtMs, long hadAllAtMs, do
             text = "the last mirrored offset is unknown";
         } else if (sourceEnd < 0) {
             text =
-                    "the source end offset is unknown: the partition was paused, failed or not yet fetched, or the broker restarted";
+                    "the source end offset is unknown: the partition was paused, failed or not yet fetched, or its leader changed or restarted";
         } else if (measuredAtMs > position.stoppedAtMs()) {
             text = "the source end offset was measured after the stop";
         }

@@ -256,7 +256,10 @@ public final class MirrorHandler {
             if (mirror.equals(topic.mirror()) && (topic.mirrored() || topic.stopping())) {
                 throw new Refused(
                         MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code(),
-                        "Topic '" + topic.name() + "' of the mirror '" + mirror + "' is not stopped: stop it first.");
+                        "Topic '" + topic.name() + "' of the mirror '" + mirror + "' is not stopped: "
+                                + (topic.mirrored()
+                                        ? "stop it first."
+                                        : "its stop is still in progress; retry when all its partitions are STOPPED."));
             }
         }
         return cluster.deleteMirror(mirror)
