@@ -2,6 +2,7 @@ package io.kagami.broker.mirror;
 
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.BrokerImage;
+import io.kagami.broker.core.cluster.Leaderless;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
@@ -82,6 +83,12 @@ record ClusterLeadership(Cluster cluster) implements Leadership {
         return singleNode()
                 ? SINGLE_NODE_TERM
                 : shardOf(mirror).map(this::tenureOf).orElse(NONE);
+    }
+
+    @Override
+    public String coordinatorRemedy(String mirror) {
+        return Leaderless.remedy(
+                shardOf(mirror).stream().toList(), cluster.image().brokers());
     }
 
     @Override

@@ -1,12 +1,14 @@
 package io.kagami.broker.mirror;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.Leaderless;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -87,7 +89,11 @@ final class ShardRouter<T> {
             return cluster.nodeId();
         }
         if (partition == null || partition.leader() == PartitionImage.NO_LEADER) {
-            throw new Refused(Errors.NOT_COORDINATOR.code(), "it has no leader");
+            String remedy = partition == null
+                    ? ""
+                    : Leaderless.remedy(List.of(partition), cluster.image().brokers());
+            throw new Refused(
+                    Errors.NOT_COORDINATOR.code(), "it has no leader" + (remedy.isEmpty() ? "" : ". " + remedy));
         }
         return partition.leader();
     }

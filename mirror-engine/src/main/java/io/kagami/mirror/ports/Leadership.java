@@ -51,6 +51,11 @@ public interface Leadership {
         return 0;
     }
 
+    /** What an operator can do for a mirror that has no coordinator; empty if nothing is known. */
+    default String coordinatorRemedy(String mirror) {
+        return "";
+    }
+
     /** Why the metadata cannot change; empty while its quorum has a leader. */
     default String quorumProblem() {
         return "";

@@ -67,7 +67,11 @@ final class CoordinatorLink {
     private <T> void attempt(Call<T> call, long failingSinceMs) {
         int node = mirror.leadership().coordinator(mirror.name());
         if (node == Leadership.NONE) {
-            retry(call, failingSinceMs, "its partition of __mirror_state has no leader");
+            String remedy = mirror.leadership().coordinatorRemedy(mirror.name());
+            retry(
+                    call,
+                    failingSinceMs,
+                    "its partition of __mirror_state has no leader" + (remedy.isEmpty() ? "" : ". " + remedy));
             return;
         }
         mirror.onLoop(
