@@ -215,7 +215,7 @@ final class PartitionChange {
             return;
         }
         Optional<Integer> clean = firstAvailable(elr).or(this::mostComplete);
-        Optional<Integer> unclean = uncleanAllowed ? firstAvailable(replicas) : Optional.empty();
+        Optional<Integer> unclean = uncleanAllowed ? leastBehind() : Optional.empty();
         if (clean.isPresent()) {
             replaceIsr(List.of(clean.get()));
             lead(clean.get());
@@ -240,6 +240,17 @@ final class PartitionChange {
         }
         LogEnd best = lastKnownElr.stream().map(logEnds::get).max(COMPLETENESS).orElseThrow();
         return firstAvailable(replicasThat(id -> best.equals(logEnds.get(id))));
+    }
+
+    /** The candidate of an unclean election. A last known eligible replica had all committed records until it crashed. */
+    private Optional<Integer> leastBehind() {
+        if (brokers.metadataVersion() <= Registration.VERSION_3) {
+            return firstAvailable(replicas);
+        }
+        return replicasThat(id -> available(id) && logEnds.containsKey(id)).stream()
+                .max(Comparator.comparing(logEnds::get, COMPLETENESS))
+                .or(() -> firstAvailable(lastKnownElr))
+                .or(() -> firstAvailable(replicas));
     }
 
     private void lead(int broker) {

@@ -24,10 +24,13 @@ public record Registration(
         boolean uncleanElection,
         int version) {
     /** The metadata version of this release. */
-    public static final int VERSION = 3;
+    public static final int VERSION = 4;
 
     /** The first version with registrations and assignments. Its mirrors need a cluster of one node. */
     static final int VERSION_2 = 2;
+
+    /** Its unclean elections take the first available replica, however far behind. */
+    static final int VERSION_3 = 3;
 
     public record Endpoint(String host, int port) {}
 

@@ -190,4 +190,23 @@ class MetadataVersionTest {
             assertThatThrownBy(() -> ClusterRecordCodec.decode(truncated)).isInstanceOf(IllegalStateException.class);
         }
     }
+
+    @ParameterizedTest
+    @CsvSource({"3 3 3, 1", "3 4 4, 1", "4 4 4, 3"})
+    void anUncleanElectionPrefersALastKnownEligibleReplicaFromVersion4(String versions, int leader) {
+        registerAll(versions);
+        cluster.withTopic("t", 2, 1, 2, 3);
+        cluster.fence(1, 2, 3);
+        cluster.unfence(1);
+        cluster.apply(new ReplicationChange.ReplicasFailed(
+                3, cluster.epoch(3), ReplicationChange.Failure.RECOVERED, List.of(PARTITION)));
+        cluster.unfence(3);
+        assertThat(Leaderless.remedy(
+                        List.of(cluster.partition()), cluster.state().brokers()))
+                .startsWith("Start node 2, which");
+
+        cluster.apply(new ReplicationChange.LeadersElected(true, List.of(PARTITION)));
+
+        assertThat(cluster.partition().leader()).isEqualTo(leader);
+    }
 }
