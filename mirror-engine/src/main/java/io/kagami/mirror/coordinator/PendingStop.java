@@ -3,6 +3,7 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.StopRequest;
@@ -127,7 +128,7 @@ final class PendingStop {
                 topic.permits().contains(Permit.RECOPY) || topic.permits().contains(Permit.FROM_SCRATCH);
         if (recopying
                 && statuses.of(topic.name()).stream()
-                        .anyMatch(part -> part.fetch().caughtUpAtMs() < 0)) {
+                        .anyMatch(part -> part.fetch().caughtUpAtMs() < 0 && !Lifecycle.isRecopied(part.state()))) {
             return "the topic is being recopied and is not known to have caught up; if its previous records were already truncated, kagami ledger --mirror "
                     + mirror.name() + " lists their salvage files. Use --force to fail over anyway";
         }

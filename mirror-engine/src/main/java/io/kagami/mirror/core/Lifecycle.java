@@ -169,6 +169,19 @@ public final class Lifecycle {
         return go(s, MIRRORING, null, 0, null);
     }
 
+    /** A recopied partition has caught up. This is stored, because a later leader cannot find it out while the source is down. */
+    public static Decision onRecopied(PartitionState s) {
+        if (s == null || s.phase() != MIRRORING) {
+            return illegal(s, "recopied");
+        }
+        return go(s, MIRRORING, MIRRORING, s.retryAttempt(), null);
+    }
+
+    /** See {@link #onRecopied}. */
+    public static boolean isRecopied(PartitionState s) {
+        return s != null && s.phase() == MIRRORING && s.previous() == MIRRORING;
+    }
+
     /** No fetch and no append is in flight. */
     public static Decision onQuiet(PartitionState s) {
         if (s != null && s.phase() == PAUSING) {

@@ -6,7 +6,7 @@ package io.kagami.mirror.core;
  * @param phase actual state
  * @param stateEpoch grows by one with every accepted change; 0 before the first
  * @param previous state before PAUSED or FAILED; of LOG_ALIGNMENT (and what interrupted it) STOPPED when it is the first of its run, FAILED
- *     when an operator asked for it again, ULE_RECOVERY when that one failed; else null
+ *     when an operator asked for it again, ULE_RECOVERY when that one failed; of MIRRORING, MIRRORING once a recopy has caught up; else null
  * @param retryAttempt attempts so far; -1 = permanent failure
  * @param errorMessage of FAILED, of a pause that interrupted it, and of a LOG_ALIGNMENT that is to mend it; else null
  * @param recoveryIndex metadata index of the last recover request that the partition applied; 0 if none

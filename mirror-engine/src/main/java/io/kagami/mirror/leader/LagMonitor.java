@@ -73,6 +73,7 @@ final class LagMonitor {
             if (part.phase() == Phase.STOPPING || part.phase() == Phase.STOPPED) {
                 continue;
             }
+            part.checkRecopy();
             FetchStatus fetch = part.fetch().status(Optional.empty());
             long end = fetch.mirroredEnd();
             Sample sample = newestSample(part, nowMs);

@@ -68,6 +68,8 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
 
     /** The desired state at the last evaluation; null before the first. */
     private Desired evaluatedFor;
+
+    private boolean recopying;
     /** Metadata index of the last desired-state record that was handled. */
     private long evaluatedIndex;
 
@@ -146,10 +148,22 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
         shared.fetchers().identify(fetch, topic.sourceTopicId());
         boolean newRequest = evaluatedIndex != topic.desiredIndex();
         evaluatedIndex = topic.desiredIndex();
+        recopying = topic.permits().contains(Permit.RECOPY) || topic.permits().contains(Permit.FROM_SCRATCH);
         if (evaluatedFor != topic.desired() || (newRequest && topic.desired() == Desired.STOPPED)) {
             evaluate();
         } else if (newRequest) {
             applyRecoverRequest();
+        }
+    }
+
+    /** Stores that a recopy has caught up, once it has. */
+    void checkRecopy() {
+        if (recopying
+                && phase() == Phase.MIRRORING
+                && !Lifecycle.isRecopied(state())
+                && fetch.caughtUpAtMs() >= 0
+                && !states.isProposing()) {
+            states.submit(Lifecycle::onRecopied);
         }
     }
 

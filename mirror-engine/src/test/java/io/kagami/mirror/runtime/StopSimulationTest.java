@@ -124,6 +124,20 @@ class StopSimulationTest {
     }
 
     @Test
+    void aRecopyThatHasCaughtUpDoesNotBlockAFailoverAfterARestart() {
+        World world = mirrored(32, 10);
+        world.run(5000);
+        world.recover("t1", Permit.RECOPY);
+        world.run(10_000);
+        world.source.down.addAll(world.source.nodes.keySet());
+        world.crash(false);
+        world.run(3000);
+        CompletableFuture<List<TopicResult>> stop = world.stop(Set.of(), "t1");
+        world.run(10_000);
+        assertThat(stop.join()).singleElement().matches(result -> result.errorCode() == 0);
+    }
+
+    @Test
     void aDrainWaitsForATopicThatIsCopiedAnew() {
         World world = mirrored(35, 10);
         world.run(5000);
