@@ -326,7 +326,9 @@ final class MirrorsCommand implements Callable<Integer> {
             print(List.of(Json.write(List.copyOf(last.values()))));
         } else if (last.isEmpty()) {
             requireKnown(wire, mirror);
-            screen.err().println("No failover report: no topic of mirror " + mirror + " has been stopped.");
+            screen.err()
+                    .println("No failover report: no " + (topics.isEmpty() || topics.contains("all") ? "" : "selected ")
+                            + "topic of mirror " + mirror + " has been stopped.");
         } else {
             print(LedgerRows.receipts(last.values()).lines());
             last.forEach((topic, receipt) -> {
