@@ -2,43 +2,44 @@ package io.kagami.mirror.runtime;
 
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The requests that one mirror has not responded to. They fail when it closes, because its loop then drops their tasks. Thread-safe. */
 final class OpenRequests {
     /** Ordered, so that a seed determines a simulation. */
-    private final Set<CompletableFuture<?>> open = new LinkedHashSet<>();
+    private final Map<Object, CompletableFuture<?>> open = new LinkedHashMap<>();
 
     private boolean closed;
 
     void add(CompletableFuture<?> response) {
-        if (register(response)) {
-            response.whenComplete((value, failure) -> remove(response));
+        Object key = new Object();
+        if (register(key, response)) {
+            response.whenComplete((value, failure) -> remove(key));
         } else {
             fail(response);
         }
     }
 
-    private synchronized boolean register(CompletableFuture<?> response) {
+    private synchronized boolean register(Object key, CompletableFuture<?> response) {
         if (!closed) {
-            open.add(response);
+            open.put(key, response);
         }
         return !closed;
     }
 
-    private synchronized void remove(CompletableFuture<?> response) {
-        open.remove(response);
+    private synchronized void remove(Object key) {
+        open.remove(key);
     }
 
     void close() {
         List<CompletableFuture<?>> responses;
         synchronized (this) {
             closed = true;
-            responses = new ArrayList<>(open);
+            responses = new ArrayList<>(open.values());
         }
         responses.forEach(OpenRequests::fail);
     }
