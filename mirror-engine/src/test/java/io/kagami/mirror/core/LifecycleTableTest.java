@@ -78,6 +78,7 @@ class LifecycleTableTest {
             onEpochTooLow        -             -             -             -             EPOCH_FENCING -             -             -             -             -
             onEpochRaised        -             -             MIRRORING     -             -             -             -             -             -             -
             onProgress           -             -             -             -             =             -             -             -             -             -
+            onRecopied           -             -             -             -             =             -             -             -             -             -
             onQuiet              -             -             -             -             -             PAUSED        -             =             -             -
             onHandedOver         -             -             -             -             -             -             -             STOPPED       -             -
             onFailure:permanent  FAILED        FAILED        FAILED        FAILED        FAILED        FAILED        FAILED        -             -             =
@@ -123,6 +124,7 @@ class LifecycleTableTest {
         events.put("onEpochTooLow", Lifecycle::onEpochTooLow);
         events.put("onEpochRaised", Lifecycle::onEpochRaised);
         events.put("onProgress", Lifecycle::onProgress);
+        events.put("onRecopied", Lifecycle::onRecopied);
         events.put("onRecoverRequest", s -> Lifecycle.onRecoverRequest(s, 9, false));
         events.put("onQuiet", Lifecycle::onQuiet);
         events.put("onHandedOver", Lifecycle::onHandedOver);
