@@ -42,13 +42,12 @@ public final class Main {
      * before the join would get a substitute.
      */
     private static void initializeLibraries() throws InterruptedException {
-        Thread logging = new Thread(LoggerFactory::getILoggerFactory, "logging-setup");
-        logging.start();
+        LoggingSetupLoop logging = new LoggingSetupLoop();
         ApiKeys.clientApis();
         ManagementFactory.getOperatingSystemMXBean();
         ManagementFactory.getMemoryPoolMXBeans();
         ServerArguments.parse("server.properties");
-        logging.join();
+        logging.await();
     }
 
     /** Returns only when the broker has not started. */
