@@ -28,6 +28,9 @@ import java.util.stream.Collectors;
 
 /** A source and three nodes that mirror it. The {@link SimBroker} holds what the cluster has committed, and each node has its own view of that. */
 final class ClusterWorld extends SimWorld {
+    /** Stands for a response that was lost with its node. */
+    static final MirrorResponse LOST = new MirrorResponse((short) -1, "the response was lost", List.of(), List.of());
+
     private static final long FORWARD_TIMEOUT_MS = 90_000;
     private static final int SESSION_MAX_MS = 3_000;
 
@@ -186,7 +189,7 @@ final class ClusterWorld extends SimWorld {
         meanwhile.run();
         awaitCommands();
         if (!stop.isDone() || stop.isCompletedExceptionally()) {
-            return new MirrorResponse((short) 0, null, List.of(), List.of());
+            return LOST;
         }
         // A start that a paused node has held back may have undone the drain since.
         List<TopicResult> results = stop.join().topics().stream()

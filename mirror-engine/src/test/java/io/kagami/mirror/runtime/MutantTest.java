@@ -34,7 +34,7 @@ class MutantTest {
             mutant(
                     "a drain trusts the partitions that it knows",
                     "A, after a drain",
-                    821,
+                    1212,
                     in("mirror/coordinator/DrainRun", "onSource.partitions().size() != parts.size()", "false"),
                     in("mirror/coordinator/DrainRun", "source.partitions(topic.name()) > topic.partitions()", "false")),
             mutant(
@@ -48,7 +48,7 @@ class MutantTest {
             mutant(
                     "an answer is appended wherever the log ends",
                     "D, no offset",
-                    1058,
+                    1739,
                     in("mirror/runtime/SimBroker", "log.end != expectedEndOffset", "false"),
                     in("mirror/fetch/FetchResponseHandler", "walk.firstOffset() != requested.offset()", "false"),
                     in("mirror/fetch/FetcherPool", "|| part.isWriting()", "")),
@@ -108,7 +108,7 @@ class MutantTest {
             mutant(
                     "the topic id is not looked at",
                     "B, every",
-                    71,
+                    76,
                     in(
                             "mirror/source/SourceCluster",
                             "return now.equals(Uuid.ZERO_UUID)",

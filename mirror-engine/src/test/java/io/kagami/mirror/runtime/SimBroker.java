@@ -419,9 +419,14 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
 
     @Override
     public CompletionStage<Position> closeMirror(MirrorPartition partition, boolean writable) {
+        // As on the broker, a release names the stop that was current when it was requested.
+        LocalTopic requested = topics.get(partition.topic());
         return onLoop(partition, () -> {
-            boolean stopped = topics.get(partition.topic()).desired() == Desired.STOPPED;
-            if (writable && stopped) {
+            LocalTopic topic = topics.get(partition.topic());
+            if (writable && topic.desired() == Desired.STOPPED) {
+                if (topic.desiredIndex() != requested.desiredIndex()) {
+                    throw new IllegalStateException("the release belongs to an earlier stop");
+                }
                 auditor.released(partition, logs.get(partition));
                 logs.get(partition).writable = true;
             } else if (!writable) {

@@ -209,8 +209,8 @@ class Swarm {
                     world.run(sim.random.nextInt(4_800));
                     change.run();
                 });
-        if (response.topics().isEmpty()) {
-            // The response was lost with a node, so the drain may have stopped its topics.
+        if (response.equals(ClusterWorld.LOST)) {
+            // The drain may have stopped its topics.
             stopRequested.addAll(topics.equals("all") ? broker.topics.keySet() : Set.of(topics));
         }
         for (TopicResult result : response.topics()) {
