@@ -124,9 +124,7 @@ final class PendingStop {
             return "the state is unknown for " + (unknown.size() == 1 ? "partition " : "partitions ")
                     + Texts.some(unknown) + "; use --force to fail over anyway";
         }
-        boolean recopying =
-                topic.permits().contains(Permit.RECOPY) || topic.permits().contains(Permit.FROM_SCRATCH);
-        if (recopying
+        if (topic.isRecopying()
                 && statuses.of(topic.name()).stream()
                         .anyMatch(part -> part.fetch().caughtUpAtMs() < 0 && !Lifecycle.isRecopied(part.state()))) {
             return "the topic is being recopied and is not known to have caught up; if its previous records were already truncated, kagami ledger --mirror "

@@ -31,6 +31,9 @@ public final class Lifecycle {
     /** What earlier versions stored in place of {@link #RECOPY_TEXT}. Stored states are compared with both, so neither may change. */
     private static final String LEGACY_RECOPY_TEXT = "it is copied anew, as an operator asked";
 
+    private static final String ROLLED_BACK_TEXT =
+            "the stored state of this stop was lost, as after an unclean election in __mirror_state; the partition was already writable";
+
     /** Target state to the states it may be entered from. */
     private static final Map<Phase, Set<Phase>> FROM = new EnumMap<>(Phase.class);
     /** Targets that may be the first state of a partition. */
@@ -198,6 +201,19 @@ public final class Lifecycle {
             return illegal(s, "handed over");
         }
         return go(s, STOPPED, null, 0, null, new Effect.Release());
+    }
+
+    /** The metadata shows that the stop had finished, so the stored state was lost. Clients may have written since: no step of the stop may run again. */
+    public static Decision onAlreadyWritable(PartitionState s) {
+        if (s == null || s.phase() != STOPPING) {
+            return illegal(s, "already writable");
+        }
+        return go(s, STOPPED, null, 0, ROLLED_BACK_TEXT, new Effect.Release());
+    }
+
+    /** See {@link #onAlreadyWritable}. */
+    public static boolean wasRolledBack(PartitionState s) {
+        return s != null && s.phase() == STOPPED && s.errorMessage() != null;
     }
 
     /** @param jitter in [0, 1) */

@@ -5,10 +5,10 @@ package io.kagami.mirror.core;
  *
  * @param phase actual state
  * @param stateEpoch grows by one with every accepted change; 0 before the first
- * @param previous state before PAUSED or FAILED; of LOG_ALIGNMENT (and what interrupted it) STOPPED when it is the first of its run, FAILED
- *     when an operator asked for it again, ULE_RECOVERY when that one failed; of MIRRORING, MIRRORING once a recopy has caught up; else null
+ * @param previous for PAUSED and FAILED, the state before. For LOG_ALIGNMENT and a state that interrupts it, its cause: STOPPED (a start), FAILED
+ *     (a recover command) or ULE_RECOVERY (a failed recovery). For MIRRORING, non-null marks a recopy that has caught up. Otherwise null
  * @param retryAttempt attempts so far; -1 = permanent failure
- * @param errorMessage of FAILED, of a pause that interrupted it, and of a LOG_ALIGNMENT that is to mend it; else null
+ * @param errorMessage of FAILED, of a pause that interrupted it, of the LOG_ALIGNMENT that retries it, and of a stop whose stored state was lost; else null
  * @param recoveryIndex metadata index of the last recover request that the partition applied; 0 if none
  */
 public record PartitionState(

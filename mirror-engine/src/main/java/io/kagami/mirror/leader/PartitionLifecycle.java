@@ -148,7 +148,7 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
         shared.fetchers().identify(fetch, topic.sourceTopicId());
         boolean newRequest = evaluatedIndex != topic.desiredIndex();
         evaluatedIndex = topic.desiredIndex();
-        recopying = topic.permits().contains(Permit.RECOPY) || topic.permits().contains(Permit.FROM_SCRATCH);
+        recopying = topic.isRecopying();
         if (evaluatedFor != topic.desired() || (newRequest && topic.desired() == Desired.STOPPED)) {
             evaluate();
         } else if (newRequest) {
@@ -282,7 +282,7 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
         } else if (effect instanceof Effect.Quiesce) {
             quiesce();
         } else if (effect instanceof Effect.HandOver) {
-            shared.stops().begin(this, () -> states.submit(Lifecycle::onHandedOver));
+            handOver();
         } else if (effect instanceof Effect.Release) {
             release(action);
         } else if (effect instanceof Effect.RetryAfter after) {
@@ -300,6 +300,14 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
         quiescing = true;
         if (!fetch.isWriting()) {
             writesFinished();
+        }
+    }
+
+    private void handOver() {
+        if (mirror.leadership().released(id)) {
+            states.submit(Lifecycle::onAlreadyWritable);
+        } else {
+            shared.stops().begin(this, () -> states.submit(Lifecycle::onHandedOver));
         }
     }
 

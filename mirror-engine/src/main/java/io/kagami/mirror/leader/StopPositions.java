@@ -36,16 +36,17 @@ final class StopPositions {
                         resumed || fromSource ? sourceId() : NO_SOURCE, id.topicId(), id.partition(), position);
     }
 
-    /** Reports the previous stop's position if this stop has stored none. */
+    /** Reports the previous stop's position if this stop has stored none, unless its own may have been lost. */
     void report(PartitionLifecycle part, long stopId, Consumer<StopReport> then) {
         MirrorPartition id = part.id();
         StopReport.Before before = part.beforeStop();
+        boolean rolledBack = Lifecycle.wasRolledBack(part.state());
         LastPosition position = ofStop(sourceId(), id, stopId)
                 .or(() -> ofStop(NO_SOURCE, id, stopId))
-                .or(() -> last(sourceId(), id))
+                .or(() -> rolledBack ? Optional.empty() : last(sourceId(), id))
                 .orElse(null);
         if (position == null) {
-            then.accept(new StopReport(id, null, null, null, before));
+            then.accept(new StopReport(id, null, null, rolledBack ? part.state().errorMessage() : null, before));
             return;
         }
         mirror.onLoop(

@@ -29,7 +29,13 @@ public interface LocalCluster {
             Desired desired,
             Uuid sourceTopicId,
             long desiredIndex,
-            Set<Permit> permits) {}
+            Set<Permit> permits) {
+
+        /** Whether the last command asked to copy the topic again from the start. */
+        public boolean isRecopying() {
+            return permits.contains(Permit.RECOPY) || permits.contains(Permit.FROM_SCRATCH);
+        }
+    }
 
     /** The change was not made: Kafka or mirror error code and a sentence. */
     final class Refused extends RuntimeException {

@@ -10,7 +10,7 @@ import io.kagami.mirror.ports.MirrorPartition;
  *
  * @param position where mirroring ended, or null if that is not known
  * @param marks what the stop wrote, or null if that is not known
- * @param readError why the log could not be read, or null
+ * @param readError why the position or the log could not be read, or null
  */
 public record StopReport(MirrorPartition id, LastPosition position, StopMarks marks, String readError, Before before) {
     /**

@@ -81,6 +81,7 @@ class LifecycleTableTest {
             onRecopied           -             -             -             -             =             -             -             -             -             -
             onQuiet              -             -             -             -             -             PAUSED        -             =             -             -
             onHandedOver         -             -             -             -             -             -             -             STOPPED       -             -
+            onAlreadyWritable    -             -             -             -             -             -             -             STOPPED       -             -
             onFailure:permanent  FAILED        FAILED        FAILED        FAILED        FAILED        FAILED        FAILED        -             -             =
             onFailure:retryable  FAILED        FAILED        FAILED        FAILED        FAILED        FAILED        FAILED        -             -             =
             onFailure:realign    FAILED        FAILED        FAILED        FAILED        FAILED        FAILED        FAILED        -             -             =
@@ -128,6 +129,7 @@ class LifecycleTableTest {
         events.put("onRecoverRequest", s -> Lifecycle.onRecoverRequest(s, 9, false));
         events.put("onQuiet", Lifecycle::onQuiet);
         events.put("onHandedOver", Lifecycle::onHandedOver);
+        events.put("onAlreadyWritable", Lifecycle::onAlreadyWritable);
         events.put(
                 "onFailure:permanent", s -> Lifecycle.onFailure(s, Failure.permanent("x"), RetryPolicy.DEFAULT, 0.5));
         events.put(

@@ -81,6 +81,9 @@ final class Auditor {
 
     private AssertionError broken;
 
+    /** Set by a test that rolls the stored states back. */
+    boolean stateLost;
+
     Auditor(Sim sim, SimSource source, SimBroker broker) {
         this.sim = sim;
         this.source = source;
@@ -133,7 +136,7 @@ final class Auditor {
         PartitionState state = broker.states.get(id);
         require(
                 Promise.READ_ONLY,
-                !log.writable || (state != null && state.phase() == Phase.STOPPED) || restarting(id),
+                !log.writable || (state != null && state.phase() == Phase.STOPPED) || restarting(id) || stateLost,
                 id + " is writable in state " + state);
     }
 

@@ -70,6 +70,9 @@ final class ClusterAuditor {
 
     /** The ledger keeps the first receipt of a stop, so each one that is offered must be right. */
     void receiptOffered(Receipt receipt) {
+        if (world.broker.auditor.stateLost) {
+            return;
+        }
         count(Seen.RECEIPT);
         world.sim.tell(receipt::toString);
         LocalTopic topic = world.broker.topics.get(receipt.topic());
