@@ -2,6 +2,7 @@ package io.kagami.mirror;
 
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.FetchPlan;
+import io.kagami.mirror.core.StartPosition;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Printable;
@@ -18,6 +19,7 @@ import org.apache.kafka.common.protocol.Errors;
  * @param rangeBytesMax {@code fetch.max.bytes} if it is set; otherwise a catch-up chooses its sizes
  * @param discovery what is started without being named, or null when {@code topics.include} is not set
  * @param priority {@code priority.topics}
+ * @param startPosition {@code topics.start.position}
  * @param haltOnRetentionGap {@code retention.gap.policy} is {@code halt}
  * @param quarantine {@code bad.batch.policy} is {@code quarantine}
  * @param bytesPerSecond {@code throttle.rate}, or {@link ByteRate#UNLIMITED}
@@ -42,6 +44,7 @@ public record MirrorConfig(
         TopicSelector discovery,
         TopicSelector exclude,
         TopicSelector priority,
+        StartPosition startPosition,
         boolean haltOnRetentionGap,
         boolean quarantine,
         long bytesPerSecond,

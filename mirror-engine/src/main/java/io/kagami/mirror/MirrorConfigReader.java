@@ -3,6 +3,7 @@ package io.kagami.mirror;
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.ConfigRules;
 import io.kagami.mirror.core.FetchPlan;
+import io.kagami.mirror.core.StartPosition;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.protocol.PatternList;
 import io.kagami.protocol.client.HostPort;
@@ -57,6 +58,7 @@ final class MirrorConfigReader {
                 has(MirrorKey.TOPICS_INCLUDE) ? TopicSelector.of(patterns(MirrorKey.TOPICS_INCLUDE), excludes) : null,
                 TopicSelector.of(List.of(), excludes),
                 TopicSelector.of(patterns(MirrorKey.PRIORITY_TOPICS), List.of()),
+                startPosition(),
                 either(MirrorKey.RETENTION_GAP, "continue", "halt"),
                 either(MirrorKey.BAD_BATCH, "halt", "quarantine"),
                 rate(),
@@ -83,6 +85,15 @@ final class MirrorConfigReader {
                 either(MirrorKey.CONFIG_DESTRUCTIVE, "hold", "apply"),
                 aclRules(MirrorKey.ACLS_INCLUDE),
                 aclRules(MirrorKey.ACLS_EXCLUDE));
+    }
+
+    private StartPosition startPosition() {
+        try {
+            return StartPosition.parse(text(MirrorKey.START_POSITION));
+        } catch (IllegalArgumentException e) {
+            problem(MirrorKey.START_POSITION, e.getMessage());
+            return StartPosition.EARLIEST;
+        }
     }
 
     private AclRules aclRules(MirrorKey key) {

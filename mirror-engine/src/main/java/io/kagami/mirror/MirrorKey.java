@@ -88,6 +88,12 @@ public enum MirrorKey {
             ConfigDef.Type.LIST,
             "Regular expressions for topics that are never mirrored. An active "
                     + "mirror topic that begins to match is paused."),
+    START_POSITION(
+            "topics.start.position",
+            "earliest",
+            ConfigDef.Type.STRING,
+            "Where the copy of a new mirror topic begins: earliest, latest, an ISO-8601 time or epoch milliseconds. "
+                    + "Earlier records are not copied. A change does not affect existing topics."),
     PRIORITY_TOPICS(
             "priority.topics",
             "",
