@@ -488,7 +488,13 @@ enum BrokerKey {
             "http://127.0.0.1:9464",
             any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
-            "HTTP address of /metrics and /health. An empty value disables them; port 0 selects a free port."),
+            "HTTP address of /metrics, /health and the status page. An empty value disables them; port 0 selects a free port."),
+    STATUS_PAGE(
+            "status.page.enable",
+            "loopback",
+            ValueRule.oneOf("loopback", "true", "false"),
+            Update.READ_ONLY,
+            "Serves the status page, which has no authentication, at / of metrics.listener. With loopback, only if that listener is on a loopback address."),
     NETWORK_THREADS(
             "num.network.threads",
             "0",

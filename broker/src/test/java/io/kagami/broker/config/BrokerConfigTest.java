@@ -39,6 +39,13 @@ class BrokerConfigTest {
     }
 
     @Test
+    void theStatusPageIsLimitedToLoopbackUnlessConfigured() {
+        assertThat(StatusPageAccess.of(parse())).isEqualTo(StatusPageAccess.LOOPBACK);
+        assertThat(StatusPageAccess.of(parse("status.page.enable=true"))).isEqualTo(StatusPageAccess.ENABLED);
+        assertThat(StatusPageAccess.of(parse("status.page.enable=false"))).isEqualTo(StatusPageAccess.DISABLED);
+    }
+
+    @Test
     void offsetsAreKeptForMinutesAndLookedThroughAfterMilliseconds() {
         BrokerConfig.Groups groups = parse("offsets.retention.minutes=3", "offsets.retention.check.interval.ms=50")
                 .groups();
@@ -128,6 +135,7 @@ class BrokerConfigTest {
                 "advertised.listeners=OTHER://example.org:9092 | listeners does not define OTHER",
                 "advertised.listeners=PLAINTEXT://0.0.0.0:9092 | clients cannot connect",
                 "metrics.listener=127.0.0.1:9464 | is not http://host:port",
+                "status.page.enable=yes | must be one of loopback; true; false",
                 "socket.send.buffer.bytes=0 | must be positive, or -1",
                 "socket.receive.buffer.bytes=-2 | socket.receive.buffer.bytes",
                 "connections.max.idle.ms=0 | must be at least 1000, or -1 for never",
