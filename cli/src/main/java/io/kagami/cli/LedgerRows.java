@@ -15,8 +15,19 @@ final class LedgerRows {
 
     static Table entries(Collection<Map<String, Object>> entries) {
         Table table = new Table(
-                "TIME", "MIRROR", "TOPIC", "PARTITION", "KIND", "FIRST", "LAST", "BYTES", "ACTION", "SALVAGED");
+                "TIME",
+                "MIRROR",
+                "TOPIC",
+                "PARTITION",
+                "KIND",
+                "FIRST",
+                "LAST",
+                "BYTES",
+                "ACTION",
+                "SALVAGED",
+                "BROKER");
         for (Map<String, Object> entry : entries) {
+            Map<?, ?> salvaged = entry.get("salvaged") instanceof Map<?, ?> file ? file : null;
             table.row(
                     time(entry.get("timeMs")),
                     text(entry.get("mirror")),
@@ -27,7 +38,8 @@ final class LedgerRows {
                     last(entry),
                     number(entry.get("bytes")),
                     text(entry.get("action")),
-                    entry.get("salvaged") instanceof Map<?, ?> salvaged ? text(salvaged.get("path")) : "-");
+                    salvaged == null ? "-" : text(salvaged.get("path")),
+                    salvaged == null ? "-" : text(salvaged.get("broker")));
         }
         return table;
     }
@@ -90,6 +102,9 @@ final class LedgerRows {
         if (silent(partition)) {
             remarks.add("source unreachable: SOURCE-END was measured " + seconds(partition.get("sourceEndAgeMs"))
                     + " s before failover; any later records are missing and not counted");
+        }
+        if (partition.get("leftOut") instanceof Map<?, ?> range && range.get("endOffset") instanceof Long end) {
+            remarks.add("the start position left out offsets " + number(range.get("startOffset")) + " to " + (end - 1));
         }
         if (partition.get("remark") != null) {
             remarks.add(text(partition.get("remark")));

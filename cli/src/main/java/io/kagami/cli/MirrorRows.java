@@ -4,6 +4,7 @@ import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Table;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.MirrorMessages.MirrorLoss;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
@@ -16,6 +17,9 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -29,6 +33,8 @@ final class MirrorRows {
     private static final String HELD = "CONFIG_HELD";
     /** A source that is asked answers more often. */
     private static final long OLD_MS = 5_000;
+
+    private static final int NAMES_MAX = 5;
 
     /**
      * One partition of one mirror topic.
@@ -103,17 +109,30 @@ final class MirrorRows {
     }
 
     static Table describe(List<Row> rows) {
-        Table table = new Table("MIRROR", "TOPIC", "PARTITION", "SOURCE-OFFSET", "DESTINATION-OFFSET", "LAG", "STATE");
+        List<String> columns = new ArrayList<>(
+                List.of("MIRROR", "TOPIC", "PARTITION", "SOURCE-OFFSET", "DESTINATION-OFFSET", "LAG", "STATE"));
+        boolean anyLeftOut = rows.stream().anyMatch(row -> row.partition().leftOut() != null);
+        if (anyLeftOut) {
+            columns.add("LEFT-OUT");
+        }
+        Table table = new Table(columns.toArray(String[]::new));
         for (Row row : rows) {
             MirrorPartitionDescription p = row.partition();
-            table.row(
+            List<Object> cells = new ArrayList<>(List.of(
                     row.mirror(),
                     row.topic(),
                     p.partition(),
                     Numbers.plain(p.sourceOffset()),
                     Numbers.plain(p.destinationOffset()),
                     p.state().equals(STOPPED) && p.lag() < 0 ? "-" : Numbers.plain(p.lag()),
-                    p.state());
+                    p.state()));
+            if (anyLeftOut) {
+                cells.add(
+                        p.leftOut() == null
+                                ? "-"
+                                : p.leftOut().startOffset() + "-" + (p.leftOut().endOffset() - 1));
+            }
+            table.row(cells.toArray());
         }
         return table;
     }
@@ -200,6 +219,18 @@ final class MirrorRows {
         map.put("sourceStartOffset", Json.known(p.sourceStartOffset()));
         map.put("destinationStartOffset", Json.known(p.destinationStartOffset()));
         map.put("mirroredBytes", Json.known(p.mirroredBytes()));
+        if (p.leftOut() != null) {
+            map.put("leftOut", json(p.leftOut()));
+        }
+        return map;
+    }
+
+    private static Map<String, Object> json(MirrorLeftOut leftOut) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("startPosition", leftOut.startPosition());
+        map.put("startOffset", leftOut.startOffset());
+        map.put("endOffset", leftOut.endOffset());
+        map.put("compacted", leftOut.compacted());
         return map;
     }
 
@@ -224,6 +255,7 @@ final class MirrorRows {
             remarks.add(mirror.sourceStatus());
         }
         oldEnds(mirror).ifPresent(remarks::add);
+        remarks.addAll(leftOut(mirror));
         remarks.addAll(drains(mirror));
         for (MirrorSync sync : mirror.syncs()) {
             if (sync.errorMessage() != null) {
@@ -245,18 +277,49 @@ final class MirrorRows {
         return remarks;
     }
 
+    /** A line for each start position that has left out records, and a warning for compacted topics. */
+    private static List<String> leftOut(MirrorDescription mirror) {
+        Map<String, LongSummaryStatistics> offsets = new TreeMap<>();
+        SortedSet<String> compacted = new TreeSet<>();
+        for (MirrorTopicDescription topic : mirror.topics()) {
+            for (MirrorPartitionDescription partition : topic.partitions()) {
+                MirrorLeftOut range = partition.leftOut();
+                if (range != null) {
+                    offsets.computeIfAbsent(range.startPosition(), position -> new LongSummaryStatistics())
+                            .accept(range.endOffset() - range.startOffset());
+                    if (range.compacted()) {
+                        compacted.add(topic.topic());
+                    }
+                }
+            }
+        }
+        List<String> lines = new ArrayList<>();
+        offsets.forEach((position, ranges) -> lines.add("the start position " + position + " left out "
+                + Numbers.of(ranges.getSum(), "offset") + " in " + Numbers.of(ranges.getCount(), "partition")
+                + ", including the earlier records of any transaction that spans it; LAG does not count them"));
+        if (!compacted.isEmpty()) {
+            lines.add("keys that were last written before the start position are missing from "
+                    + Numbers.of(compacted.size(), "compacted topic") + ": "
+                    + compacted.stream().limit(NAMES_MAX).collect(Collectors.joining(", "))
+                    + (compacted.size() > NAMES_MAX ? ", ..." : "") + "; --recover --recopy copies a topic whole");
+        }
+        return lines;
+    }
+
     /** Of partitions whose lag is not known the source's end is one of the past, which the table does not show. */
     private static Optional<String> oldEnds(MirrorDescription mirror) {
-        LongSummaryStatistics agesMs = mirror.topics().stream()
+        List<MirrorPartitionDescription> unknown = mirror.topics().stream()
                 .flatMap(topic -> topic.partitions().stream())
-                .filter(partition -> partition.lag() < 0 && partition.sourceOffset() >= 0)
-                .filter(partition -> !partition.state().equals(STOPPED))
+                .filter(partition -> partition.lag() < 0 && !partition.state().equals(STOPPED))
+                .toList();
+        LongSummaryStatistics agesMs = unknown.stream()
+                .filter(partition -> partition.sourceOffset() >= 0)
                 .mapToLong(MirrorPartitionDescription::measuredAgoMs)
                 .filter(ageMs -> ageMs >= OLD_MS)
                 .summaryStatistics();
         return agesMs.getCount() == 0
                 ? Optional.empty()
-                : Optional.of("the lag of " + Numbers.of(agesMs.getCount(), "partition")
+                : Optional.of("the lag of " + Numbers.of(unknown.size(), "partition")
                         + " is unknown: SOURCE-OFFSET was last measured up to "
                         + Numbers.seconds(agesMs.getMax()) + " ago");
     }

@@ -2,8 +2,10 @@ package io.kagami.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Table;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import java.util.HashMap;
@@ -41,6 +43,51 @@ class RowsTest {
                         "the lag of 1 partition is unknown: SOURCE-OFFSET was last measured up to 118.7 s ago");
     }
 
+    private static MirrorDescription mirror(MirrorPartitionDescription... partitions) {
+        MirrorTopicDescription topic =
+                new MirrorTopicDescription("t", Uuid.ZERO_UUID, "MIRRORING", List.of("id"), List.of(partitions));
+        return new MirrorDescription("m", (short) 0, null, "id", "k1:9092", "connected", List.of(topic));
+    }
+
+    @Test
+    void everyUnknownLagIsCounted() {
+        MirrorDescription mirror = mirror(
+                partition(0, "MIRRORING"),
+                new MirrorPartitionDescription(1, "MIRRORING", 0, 9, 0, 9, -1, -1, -1, 900, 0, 0, null),
+                new MirrorPartitionDescription(2, "UNKNOWN", -1, -1, -1, -1, -1, -1, -1, -1, -1, 0, null));
+        assertThat(MirrorRows.remarks(mirror))
+                .singleElement()
+                .asString()
+                .startsWith("the lag of 3 partitions is unknown");
+    }
+
+    @Test
+    void describeShowsWhatTheStartPositionLeftOut() {
+        MirrorLeftOut range = new MirrorLeftOut("latest", 2, 7, true);
+        MirrorDescription mirror = mirror(
+                new MirrorPartitionDescription(0, "MIRRORING", 2, 9, 7, 9, 0, 0, 0, 1, 0, 0, null, range),
+                new MirrorPartitionDescription(1, "MIRRORING", 0, 9, 0, 9, 0, 0, 0, 1, 0, 0, null));
+        List<MirrorRows.Row> rows = MirrorRows.rows(List.of(mirror));
+        assertThat(lines(MirrorRows.describe(rows))).contains("m t 0 9 9 0 MIRRORING 2-6", "m t 1 9 9 0 MIRRORING -");
+        assertThat(MirrorRows.remarks(mirror))
+                .satisfiesExactly(
+                        total -> assertThat(total).contains("latest left out 5 offsets in 1 partition"),
+                        warning -> assertThat(warning).contains("missing from 1 compacted topic: t;"));
+        assertThat(Json.write(MirrorRows.describeJson(List.of(mirror), rows)).replaceAll("\\s", ""))
+                .containsOnlyOnce("leftOut")
+                .contains("{\"startPosition\":\"latest\",\"startOffset\":2,\"endOffset\":7,\"compacted\":true}");
+    }
+
+    @Test
+    void theLedgerNamesTheBrokerThatHoldsASalvageFile() {
+        Map<String, Object> salvaged = Map.of("salvaged", Map.of("broker", 3L, "path", "salvage/t-0/x.batches"));
+        assertThat(lines(LedgerRows.entries(List.of(salvaged, Map.of()))))
+                .satisfiesExactly(
+                        heading -> assertThat(heading).endsWith("SALVAGED BROKER"),
+                        row -> assertThat(row).endsWith("salvage/t-0/x.batches 3"),
+                        row -> assertThat(row).endsWith("- -"));
+    }
+
     @Test
     void theLossOfASourceThatWasGoneIsOpen() {
         Map<String, Object> partition = new HashMap<>(Map.of(
@@ -61,5 +108,8 @@ class RowsTest {
         partition.put("sourceSilent", false);
         assertThat(lines(LedgerRows.receipts(List.of(receipt))))
                 .contains("1970-01-01T00:00:00Z m t 0 90 91 100 10 0 60.0 0 -");
+        partition.put("leftOut", Map.of("startOffset", 2L, "endOffset", 7L));
+        assertThat(lines(LedgerRows.receipts(List.of(receipt))).get(1))
+                .endsWith("the start position left out offsets 2 to 6");
     }
 }

@@ -79,7 +79,12 @@ public record MirrorContext(
 
     /** Whether the destination topic is compacted, by an override or by the broker's default. */
     public boolean compacted(String topic) {
-        String policy = destinationConfigs(cluster.configs(topic)).value("cleanup.policy");
+        return compacted(cluster.configs(topic));
+    }
+
+    /** Whether a topic with these overrides is compacted. */
+    public boolean compacted(Map<String, String> overrides) {
+        String policy = destinationConfigs(overrides).value("cleanup.policy");
         return policy != null && policy.contains("compact");
     }
 

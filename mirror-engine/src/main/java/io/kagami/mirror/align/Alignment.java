@@ -8,12 +8,14 @@ import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.LeftOut;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.OffsetRules;
 import io.kagami.mirror.core.OffsetRules.Verdict;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.core.StartOffsets;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.BatchProbe;
@@ -160,14 +162,42 @@ public final class Alignment {
             mirror.executor().after(LOCAL_WAIT_MS, () -> attempt(run, attempt));
         } else if (part.fetch().phase() == Phase.ULE_RECOVERY) {
             findDivergence(run, Long.MAX_VALUE, attempt, (at, common) -> recover(run, at, common.end()));
-        } else if (permitted(part, Permit.RECOPY)
-                && local.get().startOffset() < local.get().endOffset()) {
+        } else if (permitted(part, Permit.RECOPY) && needsReset(part, local.get())) {
             recopy(run, attempt);
-        } else if (Lifecycle.firstAlignment(part.owner().state())) {
+        } else if (awaitsStartOffset(part, local.get())) {
+            // The comparison that follows finds a retention gap if the source has passed the start offset by now.
+            restart(run, leftOut(part).endOffset(), () -> attempt(run, 1));
+        } else {
+            compareLogs(run, local.get(), attempt);
+        }
+    }
+
+    private void compareLogs(Run run, Position at, int attempt) {
+        if (Lifecycle.firstAlignment(run.part().owner().state())) {
             first(run, attempt);
         } else {
-            compare(run, local.get(), attempt);
+            compare(run, at, attempt);
         }
+    }
+
+    private LeftOut leftOut(PartitionAlignment part) {
+        return StartOffsets.of(mirror.cluster().configs(part.id().topic()))
+                .leftOut(part.id().partition());
+    }
+
+    /** A recopy also copies what the start position has left out, so even an empty log may have to move. */
+    private boolean needsReset(PartitionAlignment part, Position at) {
+        return at.startOffset() < at.endOffset()
+                || (at.endOffset() > 0 && !leftOut(part).isEmpty());
+    }
+
+    /** Whether the log is still as it was created, in a topic that does not start at the earliest offset. */
+    private boolean awaitsStartOffset(PartitionAlignment part, Position at) {
+        return at.endOffset() == 0
+                && Lifecycle.firstAlignment(part.owner().state())
+                && !permitted(part, Permit.RECOPY)
+                && !truncator.wasTruncated(part)
+                && !leftOut(part).isEmpty();
     }
 
     /** Empties the log for {@code --recopy}, then aligns it as usual. */
@@ -182,6 +212,9 @@ public final class Alignment {
                 part.owner().failed(response.refusal());
             } else if (!response.ok() || at.isEmpty()) {
                 retry(run, response.text(), attempt);
+            } else if (at.get().startOffset() == at.get().endOffset()
+                    && at.get().endOffset() <= response.sourceStart()) {
+                compareLogs(run, at.get(), attempt);
             } else {
                 part.fetch().onSourceStart(response.sourceStart());
                 planner.all(part, run.current(), at.get(), () -> attempt(run, 1));
@@ -239,7 +272,7 @@ public final class Alignment {
                 aligned(run, at);
             }
         } else if (verdict instanceof Verdict.StartAt start) {
-            restart(run, start.offset());
+            restart(run, start.offset(), () -> restarted(run));
         } else if (verdict instanceof Verdict.RetentionGap gap) {
             planner.gap(part, run.current(), at, gap.firstMissing(), gap.sourceStart(), () -> restarted(run));
         } else if (verdict instanceof Verdict.Diverged diverged) {
@@ -472,21 +505,21 @@ public final class Alignment {
                 && topic.get().permits().contains(permit);
     }
 
-    /** Moves an empty log to the source's log start offset, after confirming the source's identity. */
-    private void restart(Run run, long offset) {
-        guard.check(run.part(), run.current(), () -> putAt(run, offset), why -> run.part()
+    /** Moves an empty log to an offset, after confirming the source's identity. */
+    private void restart(Run run, long offset, Runnable then) {
+        guard.check(run.part(), run.current(), () -> putAt(run, offset, then), why -> run.part()
                 .owner()
                 .failed(why));
     }
 
-    private void putAt(Run run, long offset) {
+    private void putAt(Run run, long offset, Runnable then) {
         truncator.change(
                 run.part(),
                 mirror.local().restartAt(run.part().id(), offset),
                 run.current(),
                 at -> {
                     if (run.current().getAsBoolean()) {
-                        restarted(run);
+                        then.run();
                     }
                 },
                 failure -> {

@@ -246,7 +246,7 @@ final class LogTruncator {
     }
 
     /** The journal records a truncation before it happens, so this survives a crash. */
-    private boolean wasTruncated(PartitionAlignment part) {
+    boolean wasTruncated(PartitionAlignment part) {
         return !mirror.journal()
                 .cuts(part.id().topicId(), part.id().partition())
                 .all()

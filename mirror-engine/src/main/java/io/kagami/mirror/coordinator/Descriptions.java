@@ -3,16 +3,20 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.LeftOut;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Stall;
+import io.kagami.mirror.core.StartOffsets;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.FetchStatus;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
 import io.kagami.protocol.MirrorMessages.MirrorLoss;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
@@ -96,15 +100,18 @@ final class Descriptions {
     private MirrorTopicDescription topic(LocalTopic topic, List<PartitionStatus> parts, boolean withPartitions) {
         boolean stopped =
                 topic.desired() == Desired.STOPPED && parts.stream().allMatch(part -> part.phase() == Phase.STOPPED);
+        StartOffsets starts = withPartitions ? LeftOutRanges.of(mirror, topic, parts) : StartOffsets.NONE;
         return new MirrorTopicDescription(
                 topic.name(),
                 topic.topicId(),
                 String.valueOf(topic.desired()),
                 stopped ? List.of() : source.mirrors().path(topic.name()),
-                withPartitions ? parts.stream().map(this::partition).toList() : List.of());
+                withPartitions
+                        ? parts.stream().map(part -> partition(part, starts)).toList()
+                        : List.of());
     }
 
-    private MirrorPartitionDescription partition(PartitionStatus part) {
+    private MirrorPartitionDescription partition(PartitionStatus part, StartOffsets starts) {
         FetchStatus fetch = part.fetch();
         PartitionState state = part.reportedState();
         long lag = fetch.lag();
@@ -121,7 +128,19 @@ final class Descriptions {
                 ageMs(fetch.sourceEnd().measuredAtMs()),
                 fetch.mirroredBytes(),
                 state == null ? 0 : state.retryAttempt(),
-                part.details().isEmpty() ? null : String.join("; ", part.details()));
+                part.details().isEmpty() ? null : String.join("; ", part.details()),
+                leftOut(part.id(), starts));
+    }
+
+    private MirrorLeftOut leftOut(MirrorPartition id, StartOffsets starts) {
+        LeftOut range = starts.leftOut(id.partition());
+        return range.isEmpty()
+                ? null
+                : new MirrorLeftOut(
+                        starts.position().toString(),
+                        range.startOffset(),
+                        range.endOffset(),
+                        mirror.compacted(id.topic()));
     }
 
     /** Estimates the size of the records from the log's average; -1 if the log is empty. */

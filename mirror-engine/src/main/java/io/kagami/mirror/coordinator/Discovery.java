@@ -214,6 +214,7 @@ final class Discovery {
             }
         });
         leaders.sourceRefreshed();
+        LeftOutRanges.store(mirror, leaders);
         if (again) {
             again = false;
             next = 0;
@@ -270,6 +271,7 @@ final class Discovery {
         boolean firstTime = !missing.keySet().containsAll(stillMissing.keySet());
         missing.clear();
         missing.putAll(stillMissing);
+        starter.discovered().onRound(mirror.config().discovery(), fresh);
         if (!fresh.isEmpty() && !creating) {
             creating = true;
             starter.startAll(fresh, metadata, Set.of(), this::onCreated);
@@ -360,6 +362,7 @@ final class Discovery {
         for (TopicResult result : results) {
             if (result.errorCode() == 0) {
                 unmirrored.succeeded(result.topic());
+                starter.discovered().onCreated(result.topic());
                 LOG.atInfo()
                         .addKeyValue("mirror", mirror.name())
                         .addKeyValue("topic", result.topic())

@@ -10,6 +10,7 @@ import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.core.Receipt.GroupReceipt;
 import io.kagami.mirror.core.Receipt.PartitionReceipt;
 import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.core.StartOffsets;
 import io.kagami.mirror.core.StopFigures;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.StopMarks;
@@ -124,7 +125,7 @@ final class Receipts {
                     && inWork.add(key)) {
                 leaders.stopReports(topic, reports -> {
                     if (reports.size() == topic.partitions()) {
-                        collect(topic, reports, key);
+                        collect(topic, reports, LeftOutRanges.of(mirror, topic, statuses.of(name)), key);
                     } else {
                         inWork.remove(key);
                     }
@@ -133,7 +134,7 @@ final class Receipts {
         });
     }
 
-    private void collect(LocalTopic topic, List<StopReport> reports, Key key) {
+    private void collect(LocalTopic topic, List<StopReport> reports, StartOffsets starts, Key key) {
         Map<MirrorPartition, StopFigures> figures = new HashMap<>();
         List<StopReport> unconfirmed = new ArrayList<>();
         for (StopReport report : reports) {
@@ -147,7 +148,7 @@ final class Receipts {
         }
         ends.find(topic, unconfirmed, found -> {
             figures.putAll(found);
-            syncs.groupOffsets(topic, groups -> attempt(receipt(topic, reports, figures, groups), key, 1));
+            syncs.groupOffsets(topic, groups -> attempt(receipt(topic, reports, figures, starts, groups), key, 1));
         });
     }
 
@@ -180,7 +181,11 @@ final class Receipts {
     }
 
     private Receipt receipt(
-            LocalTopic topic, List<StopReport> all, Map<MirrorPartition, StopFigures> figures, List<Row> offsets) {
+            LocalTopic topic,
+            List<StopReport> all,
+            Map<MirrorPartition, StopFigures> figures,
+            StartOffsets starts,
+            List<Row> offsets) {
         List<PartitionReceipt> partitions = new ArrayList<>();
         List<GroupReceipt> groups = offsets.stream()
                 .map(row -> new GroupReceipt(
@@ -209,7 +214,8 @@ final class Receipts {
                             marks.endOffset(),
                             marks.aborted(),
                             source.pinned() != null,
-                            trouble));
+                            trouble)
+                    .with(starts.leftOut(number)));
         }
         partitions.sort(Comparator.comparingInt(PartitionReceipt::partition));
         return new Receipt(
@@ -223,12 +229,16 @@ final class Receipts {
                 topic.permits().contains(Permit.FORCE),
                 partitions,
                 groups,
-                differences(topic));
+                differences(topic, starts));
     }
 
     /** What a receipt written now would name. */
-    List<String> differences(LocalTopic topic) {
-        List<String> differences = new ArrayList<>(syncs.differences(topic.name()));
+    List<String> differences(LocalTopic topic, StartOffsets starts) {
+        List<String> differences = new ArrayList<>();
+        if (!starts.isEmpty()) {
+            differences.add(starts.summary(mirror.compacted(topic.name())));
+        }
+        differences.addAll(syncs.differences(topic.name()));
         int partitions = source.partitions(topic.name());
         if (partitions > topic.partitions()) {
             differences.add(

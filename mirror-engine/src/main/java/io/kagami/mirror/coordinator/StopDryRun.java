@@ -110,7 +110,7 @@ final class StopDryRun {
         if (!failed.isEmpty()) {
             facts.add("partition " + Texts.some(failed) + " is FAILED");
         }
-        List<String> differences = receipts.differences(topic);
+        List<String> differences = receipts.differences(topic, LeftOutRanges.of(mirror, topic, parts));
         if (!differences.isEmpty()) {
             facts.add("as of the last sync" + (drain ? " (a drain syncs again)" : "") + ": "
                     + String.join("; ", differences));

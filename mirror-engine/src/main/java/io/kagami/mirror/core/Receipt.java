@@ -61,6 +61,7 @@ public record Receipt(
      * @param sourceSilent whether the source no longer answered when the stop began, so that what it got after the figure is not counted
      * @param aborted transactions that were open and are aborted here
      * @param remark what is missing or uncertain, or null
+     * @param leftOut what the start position has left out; not part of recordsBehind
      */
     public record PartitionReceipt(
             int partition,
@@ -75,7 +76,58 @@ public record Receipt(
             long msBehind,
             boolean sourceSilent,
             List<AbortedTransaction> aborted,
-            String remark) {}
+            String remark,
+            LeftOut leftOut) {
+        /** Of a partition that was copied from the earliest offset. */
+        public PartitionReceipt(
+                int partition,
+                int lastMirroredEpoch,
+                long lastMirroredOffset,
+                long lastMirroredTimestampMs,
+                long endOffset,
+                long sourceEndOffset,
+                long sourceEndAgeMs,
+                long recordsBehind,
+                long bytesBehind,
+                long msBehind,
+                boolean sourceSilent,
+                List<AbortedTransaction> aborted,
+                String remark) {
+            this(
+                    partition,
+                    lastMirroredEpoch,
+                    lastMirroredOffset,
+                    lastMirroredTimestampMs,
+                    endOffset,
+                    sourceEndOffset,
+                    sourceEndAgeMs,
+                    recordsBehind,
+                    bytesBehind,
+                    msBehind,
+                    sourceSilent,
+                    aborted,
+                    remark,
+                    LeftOut.NONE);
+        }
+
+        public PartitionReceipt with(LeftOut range) {
+            return new PartitionReceipt(
+                    partition,
+                    lastMirroredEpoch,
+                    lastMirroredOffset,
+                    lastMirroredTimestampMs,
+                    endOffset,
+                    sourceEndOffset,
+                    sourceEndAgeMs,
+                    recordsBehind,
+                    bytesBehind,
+                    msBehind,
+                    sourceSilent,
+                    aborted,
+                    remark,
+                    range);
+        }
+    }
 
     /** A transaction open at the stop. */
     public record AbortedTransaction(long producerId, int producerEpoch, long firstOffset) {}

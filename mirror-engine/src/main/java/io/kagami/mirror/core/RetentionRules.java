@@ -16,7 +16,8 @@ public final class RetentionRules {
     /** Marker: the source deleted records while a change was held. It stays if the source reverts that change. */
     public static final String START_HELD = "mirror.log.start.held";
 
-    static final Set<String> MARKERS = Set.of(PLACEHOLDERS, START_HELD);
+    /** The internal topic configs, which are never synced. */
+    static final Set<String> MARKERS = Set.of(PLACEHOLDERS, START_HELD, StartOffsets.CONFIG);
 
     private static final String POLICY = "cleanup.policy";
     private static final String RETENTION_MS = "retention.ms";

@@ -31,7 +31,16 @@ final class LogStartFollower {
 
     /** Whether the partition keeps records that the source has deleted, so that nothing may wait for its log start to move. */
     boolean keeps(PartitionFetch part) {
-        return guard.keeps(part.id().topic()) || moving.getOrDefault(part, 0) >= FAILED_CHECKS_MAX;
+        return guard.keeps(part.id().topic())
+                || moving.getOrDefault(part, 0) >= FAILED_CHECKS_MAX
+                || isCopyStart(part, part.sourceStart());
+    }
+
+    /** After a failback, the destination may have the only copy of the records that the source's start position left out. */
+    private boolean isCopyStart(PartitionFetch part, long sourceStart) {
+        return sourceStart > 0
+                && sourceStart
+                        <= guard.sourceCopyStart(part.id().topic(), part.id().partition());
     }
 
     /** The local log start follows the source's, also on idle topics and into the middle of a batch. */
@@ -45,7 +54,7 @@ final class LogStartFollower {
             return; // a retention gap, which alignment handles
         }
         long target = Math.min(part.sourceStart(), at.endOffset());
-        if (target > at.startOffset() && part.phase() == Phase.MIRRORING) {
+        if (target > at.startOffset() && part.phase() == Phase.MIRRORING && !isCopyStart(part, part.sourceStart())) {
             moving.put(part, 0);
             long action = part.owner().action();
             check(part, target, () -> part.owner().action() == action);
@@ -54,7 +63,7 @@ final class LogStartFollower {
 
     private void check(PartitionFetch part, long target, BooleanSupplier current) {
         guard.check(part.id().topic(), current, verdict -> {
-            if (verdict == Verdict.DELETE) {
+            if (verdict == Verdict.DELETE && !isCopyStart(part, part.sourceStart())) {
                 advance(part, target, current);
             } else if (verdict == Verdict.UNKNOWN && current.getAsBoolean()) {
                 moving.merge(part, 1, Integer::sum);

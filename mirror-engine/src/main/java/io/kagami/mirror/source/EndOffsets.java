@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
@@ -16,12 +17,12 @@ import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Reads high watermarks from the source's leaders with ListOffsets, which a byte quota does not empty. Used on the mirror's loop only. */
+/** Reads high watermarks, or the offsets at a timestamp, from the source's leaders with ListOffsets, which a byte quota does not empty. Used on the mirror's loop only. */
 public final class EndOffsets {
     private static final long LATEST = -1;
     private static final int PARTITIONS_PER_REQUEST = 2_000;
 
-    /** @param error why the offset is -1, otherwise null */
+    /** @param error why the offset is -1; null if it is known, or if no record is as new as the requested timestamp */
     public record End(long offset, String error) {
         public static End unknown(String error) {
             return new End(-1, error);
@@ -29,18 +30,29 @@ public final class EndOffsets {
     }
 
     private final SourceCluster source;
+    private final long timestamp;
+    private final IsolationLevel isolation;
     private final Consumer<Map<SourceKey, End>> done;
     private final Map<SourceKey, End> ends = new LinkedHashMap<>();
     private int pending = 1;
 
-    private EndOffsets(SourceCluster source, Consumer<Map<SourceKey, End>> done) {
+    private EndOffsets(
+            SourceCluster source, long timestamp, IsolationLevel isolation, Consumer<Map<SourceKey, End>> done) {
+        this.timestamp = timestamp;
+        this.isolation = isolation;
         this.source = source;
         this.done = done;
     }
 
     /** Calls {@code done} once, with an entry for each partition. The leaders are those of the last metadata. */
     public static void read(SourceCluster source, Collection<SourceKey> keys, Consumer<Map<SourceKey, End>> done) {
-        new EndOffsets(source, done).start(keys);
+        new EndOffsets(source, LATEST, IsolationLevel.READ_UNCOMMITTED, done).start(keys);
+    }
+
+    /** As {@link #read}, for any ListOffsets timestamp and as a read_committed consumer: the latest offset is the last stable offset. */
+    public static void readCommitted(
+            SourceCluster source, Collection<SourceKey> keys, long timestamp, Consumer<Map<SourceKey, End>> done) {
+        new EndOffsets(source, timestamp, IsolationLevel.READ_COMMITTED, done).start(keys);
     }
 
     private void start(Collection<SourceKey> keys) {
@@ -74,18 +86,21 @@ public final class EndOffsets {
                     .add(new ListOffsetsPartition()
                             .setPartitionIndex(key.partition())
                             .setCurrentLeaderEpoch(source.fencingEpoch(key.topic(), key.partition()))
-                            .setTimestamp(LATEST));
+                            .setTimestamp(timestamp));
         }
         pending++;
         source.send(
                 leader,
-                new ListOffsetsRequestData().setReplicaId(-1).setTopics(new ArrayList<>(topics.values())),
+                new ListOffsetsRequestData()
+                        .setReplicaId(-1)
+                        .setIsolationLevel(isolation.id())
+                        .setTopics(new ArrayList<>(topics.values())),
                 reply -> {
                     try (reply) {
                         ((ListOffsetsResponseData) reply.body()).topics().forEach(topic -> topic.partitions()
                                 .forEach(row -> ends.replace(
                                         requested.get(new TopicPartition(topic.name(), row.partitionIndex())),
-                                        row.errorCode() == 0 && row.offset() >= 0
+                                        row.errorCode() == 0 && (row.offset() >= 0 || timestamp >= 0)
                                                 ? new End(row.offset(), null)
                                                 : End.unknown("ListOffsets returned no offset ("
                                                         + Errors.forCode(row.errorCode()) + ")"))));

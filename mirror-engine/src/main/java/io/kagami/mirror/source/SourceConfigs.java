@@ -3,6 +3,7 @@ package io.kagami.mirror.source;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.EffectiveConfigs;
+import io.kagami.mirror.core.StartOffsets;
 import io.kagami.protocol.client.Reply;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,7 +35,7 @@ public final class SourceConfigs {
     private final SourceCluster source;
     private final Map<String, Result> results = new HashMap<>();
 
-    private record Result(Optional<EffectiveConfigs> configs, boolean denied, long atMs) {}
+    private record Result(Optional<EffectiveConfigs> configs, StartOffsets starts, boolean denied, long atMs) {}
 
     /**
      * The outcome of one read.
@@ -60,6 +61,12 @@ public final class SourceConfigs {
     /** Empty if the topic has not been read since the broker started. */
     public Optional<EffectiveConfigs> last(String topic) {
         return Optional.ofNullable(results.get(topic)).flatMap(Result::configs);
+    }
+
+    /** What the source has left out, if the topic there began as a mirror topic with a start position. As of the last read. */
+    public StartOffsets startOffsets(String topic) {
+        Result result = results.get(topic);
+        return result == null ? StartOffsets.NONE : result.starts();
     }
 
     /** Whether the last response for the topic was an authorization failure. */
@@ -126,10 +133,12 @@ public final class SourceConfigs {
         if (error == Errors.NONE) {
             EffectiveConfigs configs = configsOf(result);
             found.configs().put(topic, configs);
-            results.put(topic, new Result(Optional.of(configs), false, nowMs));
+            results.put(topic, new Result(Optional.of(configs), startOffsetsOf(result), false, nowMs));
         } else {
             found.problems().add(unreadable(topic, error.name()));
-            results.put(topic, new Result(last(topic), error == Errors.TOPIC_AUTHORIZATION_FAILED, nowMs));
+            results.put(
+                    topic,
+                    new Result(last(topic), startOffsets(topic), error == Errors.TOPIC_AUTHORIZATION_FAILED, nowMs));
         }
     }
 
@@ -138,6 +147,14 @@ public final class SourceConfigs {
                 topic,
                 "the source's topic configs cannot be read (" + reason
                         + "); the destination keeps its current configs");
+    }
+
+    private static StartOffsets startOffsetsOf(DescribeConfigsResult result) {
+        return result.configs().stream()
+                .filter(config -> config.name().equals(StartOffsets.CONFIG) && config.value() != null)
+                .findFirst()
+                .map(config -> StartOffsets.of(Map.of(config.name(), config.value())))
+                .orElse(StartOffsets.NONE);
     }
 
     private static EffectiveConfigs configsOf(DescribeConfigsResult result) {

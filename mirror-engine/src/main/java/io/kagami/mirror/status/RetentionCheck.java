@@ -18,6 +18,9 @@ public interface RetentionCheck {
     /** Whether the topic is already known to keep what the source deletes. */
     boolean keeps(String topic);
 
+    /** The offset at which the source's own copy of the partition began, or 0. The source never had the records below it, so it has not deleted them. */
+    long sourceCopyStart(String topic, int partition);
+
     /**
      * Call this after the deletion was observed. {@code then} runs once, possibly within this call.
      *

@@ -37,6 +37,11 @@ public final class RetentionGuard implements RetentionCheck {
     }
 
     @Override
+    public long sourceCopyStart(String topic, int partition) {
+        return sync.sourceConfigs().startOffsets(topic).leftOut(partition).endOffset();
+    }
+
+    @Override
     public void check(String topic, BooleanSupplier wanted, Consumer<Verdict> then) {
         if (keeps(topic) || mirror.config().syncs().destructiveConfigs()) {
             then.accept(verdict(topic, true));

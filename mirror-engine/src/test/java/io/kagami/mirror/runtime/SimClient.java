@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -249,9 +250,11 @@ final class SimClient implements ClusterClient {
                                     .setOffset(
                                             error != Errors.NONE
                                                     ? -1
-                                                    : latest || (p.timestamp() == -4 && source.remoteReadMs > 0)
-                                                            ? log.end
-                                                            : log.start));
+                                                    : asked.isolationLevel() == IsolationLevel.READ_COMMITTED.id()
+                                                            ? log.committedOffset(p.timestamp())
+                                                            : latest || (p.timestamp() == -4 && source.remoteReadMs > 0)
+                                                                    ? log.end
+                                                                    : log.start));
                 });
                 body.topics().add(topic);
             });

@@ -14,6 +14,7 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /**
@@ -43,6 +44,9 @@ final class SimSourceLog {
 
     /** From then on no hole hides what was lost: only a cleaner makes them. */
     private boolean crashed;
+
+    /** First offset of the oldest open transaction. */
+    long firstUnstable = Long.MAX_VALUE;
 
     int leader;
     int epoch;
@@ -170,6 +174,30 @@ final class SimSourceLog {
             understated.add(said);
         }
         return said;
+    }
+
+    /** The result of ListOffsets for a read_committed client. */
+    long committedOffset(long timestamp) {
+        long stable = Math.max(start, Math.min(shown(), firstUnstable));
+        if (timestamp < 0) {
+            return timestamp == ListOffsetsRequest.LATEST_TIMESTAMP ? stable : start;
+        }
+        for (Batch batch : history.values()) {
+            for (Record record :
+                    MemoryRecords.readableRecords(ByteBuffer.wrap(batch.bytes)).records()) {
+                if (record.offset() >= start && record.timestamp() >= timestamp) {
+                    return record.offset() < stable ? record.offset() : -1;
+                }
+            }
+        }
+        return -1;
+    }
+
+    /** Appends one batch with a record for each timestamp. */
+    void appendAt(long... timestamps) {
+        put(Arrays.stream(timestamps)
+                .mapToObj(timestamp -> new SimpleRecord(timestamp, null, new byte[10]))
+                .toArray(SimpleRecord[]::new));
     }
 
     void append(double holes) {

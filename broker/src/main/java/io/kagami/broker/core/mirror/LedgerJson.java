@@ -2,6 +2,7 @@ package io.kagami.broker.core.mirror;
 
 import io.kagami.mirror.core.GroupDifference;
 import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.LeftOut;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.core.Receipt.AbortedTransaction;
 import io.kagami.mirror.core.Receipt.GroupReceipt;
@@ -112,6 +113,16 @@ public final class LedgerJson {
         map.put("sourceSilent", partition.sourceSilent());
         map.put("aborted", partition.aborted().stream().map(LedgerJson::aborted).toList());
         map.put("remark", partition.remark());
+        if (!partition.leftOut().isEmpty()) {
+            map.put("leftOut", leftOut(partition.leftOut()));
+        }
+        return map;
+    }
+
+    private static Map<String, Object> leftOut(LeftOut range) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("startOffset", range.startOffset());
+        map.put("endOffset", range.endOffset());
         return map;
     }
 
@@ -213,7 +224,11 @@ public final class LedgerJson {
                         "aborted",
                         t -> new AbortedTransaction(
                                 t.number("producerId"), t.integer("producerEpoch"), t.number("firstOffset"))),
-                in.text("remark"));
+                in.text("remark"),
+                in.has("leftOut")
+                        ? in.object(
+                                "leftOut", range -> LeftOut.of(range.number("startOffset"), range.number("endOffset")))
+                        : LeftOut.NONE);
     }
 
     private static <T> T read(String text, String type, Function<Fields, T> how) {

@@ -2,6 +2,7 @@ package io.kagami.broker.core.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.LeftOut;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.core.Receipt.PartitionReceipt;
 import java.util.List;
@@ -19,5 +20,24 @@ class LedgerJsonTest {
         assertThat(older).isNotEqualTo(written);
         assertThat(LedgerJson.readReceipt(older).partitions().get(0).sourceSilent())
                 .isFalse();
+    }
+
+    @Test
+    void aReceiptNamesWhatWasLeftOutOnlyIfThereIsAny() {
+        PartitionReceipt whole = new PartitionReceipt(0, 3, 10, 11, 12, 13, 14, 3, 300, 15, false, List.of(), null);
+        Receipt receipt = new Receipt(
+                "m",
+                "t",
+                Uuid.randomUuid(),
+                7,
+                "s",
+                5,
+                true,
+                false,
+                List.of(whole, whole.with(new LeftOut(2, 8))),
+                List.of());
+        String written = LedgerJson.write(receipt);
+        assertThat(written).containsOnlyOnce("leftOut");
+        assertThat(LedgerJson.readReceipt(written)).isEqualTo(receipt);
     }
 }
