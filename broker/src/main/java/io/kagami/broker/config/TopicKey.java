@@ -13,6 +13,7 @@ import static io.kagami.broker.config.ValueRule.throttledReplicas;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.mirror.core.ConfigRules;
 import io.kagami.mirror.core.RetentionRules;
+import io.kagami.mirror.core.StartOffsets;
 import org.apache.kafka.common.config.ConfigDef;
 
 /** The definition of each topic config: name, broker-level synonym, default, valid values and description. */
@@ -231,7 +232,13 @@ enum TopicKey {
             null,
             null,
             bool(),
-            "Set by a mirror: the log start offset does not follow the source's until --accept-config.");
+            "Set by a mirror: the log start offset does not follow the source's until --accept-config."),
+    MIRROR_START_OFFSETS(
+            StartOffsets.CONFIG,
+            null,
+            null,
+            any(ConfigDef.Type.STRING),
+            "Set by a mirror: the offsets that topics.start.position has left out.");
 
     private final String key;
     private final String brokerKey;
