@@ -1,5 +1,6 @@
 package io.kagami.cli;
 
+import io.kagami.cli.verify.Verification;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Ledger;
@@ -19,6 +20,7 @@ import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
@@ -47,9 +49,14 @@ import picocli.CommandLine.Spec;
         description = "Mirror topics from a source cluster, monitor lag and perform failover.",
         customSynopsis = "kagami mirrors ACTION [OPTIONS]",
         footer = {
+            "  # See what a mirror would copy, and what would fail",
+            "  kagami mirrors --plan --mirror prod --source kafka1:9092",
             "  # Mirror all topics of a cluster and watch the lag",
             "  kagami mirrors --create --mirror prod --source kafka1:9092",
             "  kagami mirrors --start --mirror prod --topics all --watch",
+            "  # Compare with the source; ask whether a failover would lose over 10 s",
+            "  kagami mirrors --verify --mirror prod --rate 20M",
+            "  kagami mirrors --check --mirror prod --max-lag 10",
             "  # Planned failover, after stopping the topic's clients",
             "  kagami mirrors --stop --mirror prod --topics orders --drain --timeout 5m",
             "  # Failover when the source is down, and its report",
@@ -62,6 +69,7 @@ import picocli.CommandLine.Spec;
 final class MirrorsCommand implements Callable<Integer> {
     private static final String BOOTSTRAP = "bootstrap.servers";
 
+    private static final String START_POSITION = "topics.start.position";
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);
     /**
      * In addition to a drain's timeout, the server may wait 20 s for the mirror's coordinator, 12 s for partition leaders, 30 s for the last sync
@@ -107,6 +115,20 @@ final class MirrorsCommand implements Callable<Integer> {
 
         @Option(names = "--receipt", description = "Show the failover report: mirrored offsets and lag per partition.")
         boolean receipt;
+
+        @Option(
+                names = "--plan",
+                description =
+                        "Preview a start: topics, missing ACLs, name clashes, configs and disk space. With --source or --mirror-config, for a new mirror.")
+        boolean plan;
+
+        @Option(
+                names = "--verify",
+                description = "Compare records on every replica, group offsets, configs and ACLs with the source.")
+        boolean verify;
+
+        @Option(names = "--check", description = "Exit with 0 only if the mirror is ready for failover.")
+        boolean check;
     }
 
     @Option(names = "--mirror", paramLabel = "NAME", description = "Mirror name.")
@@ -115,17 +137,25 @@ final class MirrorsCommand implements Callable<Integer> {
     @Option(
             names = "--mirror-config",
             paramLabel = "FILE",
-            description = "With --create: properties file with mirror configs and the source's client settings.")
+            description =
+                    "With --create or --plan: properties file with mirror configs and the source's client settings.")
     private Path mirrorConfig;
 
     @Option(
             names = "--source",
             paramLabel = "HOST:PORT",
-            description = "With --create: bootstrap servers of the source cluster.")
+            description = "With --create or --plan: bootstrap servers of the source cluster.")
     private String source;
 
-    @Option(names = "--broker-paths", description = "With --create: " + StoreUpload.OPTION_HELP)
+    @Option(names = "--broker-paths", description = "With --create or --plan: " + StoreUpload.OPTION_HELP)
     private boolean brokerPaths;
+
+    @Option(
+            names = "--start-position",
+            paramLabel = "POSITION",
+            description =
+                    "With --create or --plan: where new topics begin: earliest (default), latest, or a time such as 2025-01-31T08:00:00Z.")
+    private String startPosition;
 
     @Option(
             names = "--topics",
@@ -200,6 +230,12 @@ final class MirrorsCommand implements Callable<Integer> {
             description = "With --describe or --start: refresh the progress every SECONDS (default: 1) until Ctrl-C.")
     private Integer watchSeconds;
 
+    @Mixin
+    private VerifyAction verify;
+
+    @Mixin
+    private CheckAction check;
+
     @Option(names = "--json", description = "Print JSON.")
     private boolean json;
 
@@ -222,12 +258,20 @@ final class MirrorsCommand implements Callable<Integer> {
         topics = TopicFilter.split(topics);
         exclude = TopicFilter.split(exclude);
         checkUsage();
-        Map<String, String> configs = action.create ? configs() : Map.of();
+        Map<String, String> configs = definesMirror() ? configs() : Map.of();
         Predicate<String> shown =
                 action.describe || action.receipt || watchSeconds != null ? topicFilter() : topic -> true;
-        try (Wire wire = action.stop
-                ? connection.connect(clusters, drainTimeout().plus(STOP_TIME))
-                : connection.connect(clusters)) {
+        try (Wire wire = connection.connect(clusters, patience())) {
+            MirrorTopicsRequest request = new MirrorTopicsRequest(mirror, topics, exclude, options());
+            if (action.plan) {
+                return new PlanAction(wire, screen, json).run(new PlanClusterMirrorRequest(request, configs));
+            }
+            if (action.verify) {
+                return verify.run(wire, screen, request, json);
+            }
+            if (action.check) {
+                return check.run(wire, screen, request, json);
+            }
             if (action.list) {
                 return list(wire);
             }
@@ -237,7 +281,7 @@ final class MirrorsCommand implements Callable<Integer> {
             if (action.receipt) {
                 return receipt(wire, shown);
             }
-            int code = change(wire, configs);
+            int code = change(wire, request, configs);
 
             if (code == Shell.DONE && watchSeconds != null) {
                 watch(wire, shown);
@@ -246,27 +290,45 @@ final class MirrorsCommand implements Callable<Integer> {
         }
     }
 
+    private boolean definesMirror() {
+        return action.create || (action.plan && (mirrorConfig != null || source != null));
+    }
+
+    private Duration patience() {
+        if (action.stop) {
+            return drainTimeout().plus(STOP_TIME);
+        }
+        return action.plan ? PlanAction.REQUEST_TIME : action.verify ? Verification.REQUEST_TIME : Duration.ZERO;
+    }
+
     private void checkUsage() {
+        boolean inspects = action.plan || action.verify || action.check;
         boolean changesTopics = action.start || action.pause || action.resume || action.stop || action.recover;
         boolean changes = changesTopics || action.create || action.delete;
-        require(!changes || mirror != null, "--mirror is missing: specify the mirror name");
+        require(!(changes || inspects) || mirror != null, "--mirror is missing: specify the mirror name");
         require(mirror == null || !mirror.isBlank(), "--mirror is empty");
         require(!changesTopics || !topics.isEmpty(), "--topics is missing: specify topic names, regexes or 'all'");
         require(
                 topics.stream().noneMatch(String::isBlank) && exclude.stream().noneMatch(String::isBlank),
                 "--topics and --exclude must not contain an empty name");
-        require(action.create || mirrorConfig == null, "--mirror-config requires --create");
-        require(action.create || !brokerPaths, "--broker-paths requires --create");
-        require(action.create || source == null, "--source requires --create");
+        require(definesMirror() || mirrorConfig == null, "--mirror-config requires --create or --plan");
+        require(definesMirror() || !brokerPaths, "--broker-paths requires --create, or --plan of a new mirror");
+        require(definesMirror() || source == null, "--source requires --create or --plan");
+        require(
+                definesMirror() || startPosition == null,
+                "--start-position requires --create, or --plan of a new mirror; for an existing mirror, set "
+                        + START_POSITION + " with kagami configs");
         require(
                 !action.create || mirrorConfig != null || source != null,
                 "--create requires --source HOST:PORT or --mirror-config FILE");
         require(
-                changesTopics || action.describe || action.receipt || topics.isEmpty(),
+                changesTopics || inspects || action.describe || action.receipt || topics.isEmpty(),
                 "--topics cannot be used with --create, --delete or --list");
         require(!action.receipt || mirror != null, "--mirror is missing: specify the mirror name");
-        require(changesTopics || action.describe || action.receipt || exclude.isEmpty(), "--exclude requires --topics");
-        boolean begins = action.start || action.recover;
+        require(
+                changesTopics || inspects || action.describe || action.receipt || exclude.isEmpty(),
+                "--exclude requires --topics");
+        boolean begins = action.start || action.recover || action.plan;
         require(begins || !truncateLocal, "--truncate-local requires --start or --recover");
         require(begins || !fromScratch, "--from-scratch requires --start or --recover");
         require(begins || !recopy, "--recopy requires --start or --recover");
@@ -285,6 +347,9 @@ final class MirrorsCommand implements Callable<Integer> {
                 watchSeconds == null || watchSeconds > 0,
                 "--watch: " + watchSeconds + " is not a positive number of seconds");
         require(watchSeconds == null || !json, "--watch and --json cannot be used together; poll --json instead");
+        verify.usageError(action.verify)
+                .or(() -> check.usageError(action.check))
+                .ifPresent(error -> require(false, error));
     }
 
     private void require(boolean condition, String otherwise) {
@@ -422,7 +487,7 @@ final class MirrorsCommand implements Callable<Integer> {
         return answer.mirrors();
     }
 
-    private int change(Wire wire, Map<String, String> configs) {
+    private int change(Wire wire, MirrorTopicsRequest request, Map<String, String> configs) {
         if (action.create) {
             return create(wire, configs);
         }
@@ -432,7 +497,6 @@ final class MirrorsCommand implements Callable<Integer> {
         if (action.delete) {
             return result(wire, PrivateApi.DELETE_CLUSTER_MIRROR, new DeleteClusterMirrorRequest(mirror), "Deleted");
         }
-        MirrorTopicsRequest request = new MirrorTopicsRequest(mirror, topics, exclude, options());
         if (action.start) {
             return result(wire, PrivateApi.START_MIRROR_TOPICS, request, "Started");
         }
@@ -552,6 +616,15 @@ final class MirrorsCommand implements Callable<Integer> {
                     "--source and " + BOOTSTRAP + " in --mirror-config " + mirrorConfig
                             + " both specify the source; use only one");
         }
+        if (startPosition != null) {
+            require(
+                    configs.put(START_POSITION, startPosition) == null,
+                    "--start-position and " + START_POSITION + " in --mirror-config " + mirrorConfig
+                            + " both specify the start position; use only one");
+        }
+        require(
+                action.create || !configs.isEmpty(),
+                "--mirror-config " + mirrorConfig + " is empty: set " + BOOTSTRAP + " or use --source");
         if (!configs.containsKey(BOOTSTRAP)) {
             // The broker refuses it, and names all other problems of the file as well.
             screen.err()

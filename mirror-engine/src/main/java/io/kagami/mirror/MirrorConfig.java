@@ -66,7 +66,11 @@ public record MirrorConfig(
             int groupsEveryMs,
             boolean destructiveConfigs,
             AclRules aclsInclude,
-            AclRules aclsExclude) {}
+            AclRules aclsExclude) {
+        public boolean syncsAcls() {
+            return !aclsInclude.isEmpty() && !aclsExclude.matchesAll();
+        }
+    }
 
     /** The entries of {@code topics.include} that are plain topic names. */
     public List<String> includedNames() {

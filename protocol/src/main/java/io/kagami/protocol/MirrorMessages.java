@@ -51,7 +51,7 @@ public final class MirrorMessages {
     public record DeleteClusterMirrorRequest(String mirror) implements Body {}
 
     /**
-     * Body of Start-, Stop-, Pause-, Resume- and RecoverMirrorTopics.
+     * Body of Start-, Stop-, Pause-, Resume-, Recover- and VerifyMirrorTopics, and of CheckClusterMirror.
      *
      * @param topics names, RE2 patterns or {@code all}
      * @param exclude patterns taken out again
@@ -61,6 +61,9 @@ public final class MirrorMessages {
             implements Body {
         /** Begins the option of a drain that gives its timeout in milliseconds. */
         public static final String TIMEOUT_OPTION = "timeout-ms=";
+
+        /** Begins the option of CheckClusterMirror that gives the acceptable lag in milliseconds. */
+        public static final String MAX_LAG_OPTION = "max-lag-ms=";
     }
 
     /** Answer of Create, Delete, Start, Stop, Pause, Resume. {@code warnings} are sentences for the operator. */
@@ -303,6 +306,128 @@ public final class MirrorMessages {
      * @param examples the first of them, in order
      */
     public record PatternMatch(String key, String pattern, int count, List<String> examples) {}
+
+    /** How much a {@link MirrorFinding} matters. */
+    public enum Severity {
+        ERROR,
+        /** Something could not be checked. */
+        UNKNOWN,
+        WARNING
+    }
+
+    /**
+     * One result of a plan, a check or a verification.
+     *
+     * @param kind a stable name for scripts
+     * @param topic null if it concerns no single topic
+     */
+    public record MirrorFinding(Severity severity, String kind, String topic, String text) {}
+
+    /**
+     * Printing shows the keys of the configs only.
+     *
+     * @param start the start to preview; without topics, that of {@code topics.include} or else of all topics
+     * @param configs of a mirror that does not exist yet; empty for an existing one
+     */
+    public record PlanClusterMirrorRequest(MirrorTopicsRequest start, Map<String, String> configs) implements Body {
+        @Override
+        public String toString() {
+            return "PlanClusterMirrorRequest[start=" + start + ", configs=" + configs.keySet() + "]";
+        }
+    }
+
+    /** @param sourceClusterId null if the source did not respond */
+    public record PlanClusterMirrorResponse(
+            short errorCode,
+            String errorMessage,
+            String sourceClusterId,
+            int sourceBrokers,
+            int replicationFactor,
+            String startPosition,
+            List<PlannedTopic> topics,
+            List<MirrorFinding> findings)
+            implements Body {
+        public static PlanClusterMirrorResponse failed(short errorCode, String errorMessage) {
+            return new PlanClusterMirrorResponse(errorCode, errorMessage, null, 0, 0, "", List.of(), List.of());
+        }
+    }
+
+    /**
+     * @param action CREATE, ADOPT (an existing topic), MIRRORED (already), EXCLUDED or REFUSED
+     * @param bytes of one replica on the source; -1 if unknown, or if the topic would not be created
+     * @param detail the rule that selects or excludes the topic
+     */
+    public record PlannedTopic(String topic, String action, int partitions, long bytes, String detail) {}
+
+    /** @param lagMs the largest of the checked partitions, or -1 if one is unknown */
+    public record CheckClusterMirrorResponse(
+            short errorCode, String errorMessage, int topics, int partitions, long lagMs, List<MirrorFinding> findings)
+            implements Body {
+        public static CheckClusterMirrorResponse failed(short errorCode, String errorMessage) {
+            return new CheckClusterMirrorResponse(errorCode, errorMessage, 0, 0, -1, List.of());
+        }
+    }
+
+    /** @param ranges what remains to be compared with VerifyMirrorRecords */
+    public record VerifyMirrorTopicsResponse(
+            short errorCode, String errorMessage, List<VerifyRange> ranges, List<MirrorFinding> findings)
+            implements Body {}
+
+    /**
+     * The mirrored offsets of one destination partition.
+     *
+     * @param sourceStartOffset as last seen, or -1
+     */
+    public record VerifyRange(
+            String topic,
+            int partition,
+            long startOffset,
+            long endOffset,
+            long sourceStartOffset,
+            long sourceEndOffset,
+            long sizeBytes) {}
+
+    /**
+     * Compares the first batches of [fromOffset, toOffset) on every replica with the source's.
+     *
+     * @param skippedReplicas brokers that an earlier response has reported
+     */
+    public record VerifyMirrorRecordsRequest(
+            String mirror,
+            String topic,
+            int partition,
+            long fromOffset,
+            long toOffset,
+            int maxBytes,
+            List<Integer> skippedReplicas)
+            implements Body {}
+
+    /**
+     * @param firstOffset where the comparison began; retention has deleted the requested offsets below it
+     * @param nextOffset where the next request begins
+     * @param bytes of the compared source batches
+     * @param compactedBatches batches that compaction has changed or removed on one side
+     * @param throttleMs how long the source's quota asks to wait
+     * @param equalReplicas replicas that have no difference so far
+     */
+    public record VerifyMirrorRecordsResponse(
+            short errorCode,
+            String errorMessage,
+            long firstOffset,
+            long nextOffset,
+            long bytes,
+            int compactedBatches,
+            int throttleMs,
+            int equalReplicas,
+            List<ReplicaFinding> findings)
+            implements Body {
+        public static VerifyMirrorRecordsResponse failed(short errorCode, String errorMessage) {
+            return new VerifyMirrorRecordsResponse(errorCode, errorMessage, -1, -1, 0, 0, 0, 0, List.of());
+        }
+    }
+
+    /** @param differs false if the replica could not be compared from this offset on */
+    public record ReplicaFinding(int broker, boolean differs, long offset, String text) {}
 
     /** Number of entries of one kind in the loss ledger. */
     public record MirrorLoss(String kind, long entries) {}

@@ -24,7 +24,13 @@ public enum PrivateApi {
     /** Between nodes, on the controller listener only. */
     NODE_MESSAGES(10015),
     /** Between brokers, on the inter-broker listener only. It has the body of NodeMessages. */
-    NODE_CALLS(10016);
+    NODE_CALLS(10016),
+    /** From clients, as the next three. None of them changes a mirror. */
+    PLAN_CLUSTER_MIRROR(10017),
+    CHECK_CLUSTER_MIRROR(10018),
+    VERIFY_MIRROR_TOPICS(10019),
+    /** Served by the partition's leader only. */
+    VERIFY_MIRROR_RECORDS(10020);
 
     private static final PrivateApi[] VALUES = values();
 

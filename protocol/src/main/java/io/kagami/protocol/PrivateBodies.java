@@ -3,6 +3,7 @@ package io.kagami.protocol;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
@@ -23,6 +24,8 @@ import io.kagami.protocol.MirrorMessages.NodeMessagesRequest;
 import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
 import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
 import io.kagami.protocol.MirrorMessages.PatternMatch;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
@@ -31,6 +34,9 @@ import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorStatesResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -60,6 +66,11 @@ final class PrivateBodies {
             case WRITE_MIRROR_STATES -> request ? WriteMirrorStatesRequest.class : PartitionEpochsResponse.class;
             case READ_MIRROR_OFFSETS -> request ? ReadMirrorOffsetsRequest.class : ReadMirrorOffsetsResponse.class;
             case BUMP_LEADER_EPOCHS -> request ? BumpLeaderEpochsRequest.class : PartitionEpochsResponse.class;
+            case PLAN_CLUSTER_MIRROR -> request ? PlanClusterMirrorRequest.class : PlanClusterMirrorResponse.class;
+            case CHECK_CLUSTER_MIRROR -> request ? MirrorTopicsRequest.class : CheckClusterMirrorResponse.class;
+            case VERIFY_MIRROR_TOPICS -> request ? MirrorTopicsRequest.class : VerifyMirrorTopicsResponse.class;
+            case VERIFY_MIRROR_RECORDS ->
+                request ? VerifyMirrorRecordsRequest.class : VerifyMirrorRecordsResponse.class;
         };
     }
 
@@ -69,6 +80,9 @@ final class PrivateBodies {
                 request ? DecodeBudget.request(readable.remaining()) : DecodeBudget.response(readable.remaining()));
         Class<? extends Body> type = type(api, request);
         Body body = BrokerBodies.decode(type, in);
+        if (body == null) {
+            body = InspectionBodies.decode(type, in);
+        }
         if (body != null) {
             in.tags();
             return body;
@@ -84,7 +98,7 @@ final class PrivateBodies {
         } else if (type == DeleteClusterMirrorRequest.class) {
             body = new DeleteClusterMirrorRequest(in.string());
         } else if (type == MirrorTopicsRequest.class) {
-            body = new MirrorTopicsRequest(in.string(), in.list(in::string), in.list(in::string), in.list(in::string));
+            body = topicsRequest(in);
         } else if (type == MirrorResponse.class) {
             body = new MirrorResponse(
                     in.int16(),
@@ -138,10 +152,7 @@ final class PrivateBodies {
         } else if (body instanceof DeleteClusterMirrorRequest b) {
             out.string(b.mirror());
         } else if (body instanceof MirrorTopicsRequest b) {
-            out.string(b.mirror());
-            out.list(b.topics(), out::string);
-            out.list(b.exclude(), out::string);
-            out.list(b.options(), out::string);
+            topicsRequest(out, b);
         } else if (body instanceof MirrorResponse b) {
             out.int16(b.errorCode());
             out.nullableString(b.errorMessage());
@@ -183,14 +194,27 @@ final class PrivateBodies {
                 out.tagged(field -> field.list(b.cuts(), cut -> cut(field, cut)));
                 return out.bytes();
             }
-        } else if (!(body instanceof ListClusterMirrorsRequest) && !BrokerBodies.encode(body, out)) {
+        } else if (!(body instanceof ListClusterMirrorsRequest)
+                && !BrokerBodies.encode(body, out)
+                && !InspectionBodies.encode(body, out)) {
             throw new AssertionError(body.getClass());
         }
         out.tags();
         return out.bytes();
     }
 
-    private static Map<String, String> configs(BodyReader in) {
+    static MirrorTopicsRequest topicsRequest(BodyReader in) {
+        return new MirrorTopicsRequest(in.string(), in.list(in::string), in.list(in::string), in.list(in::string));
+    }
+
+    static void topicsRequest(BodyWriter out, MirrorTopicsRequest request) {
+        out.string(request.mirror());
+        out.list(request.topics(), out::string);
+        out.list(request.exclude(), out::string);
+        out.list(request.options(), out::string);
+    }
+
+    static Map<String, String> configs(BodyReader in) {
         Map<String, String> configs = new LinkedHashMap<>();
         in.list(() -> in.struct(() -> {
             String key = in.string();
@@ -203,7 +227,7 @@ final class PrivateBodies {
         return configs;
     }
 
-    private static void configs(BodyWriter out, Map<String, String> configs) {
+    static void configs(BodyWriter out, Map<String, String> configs) {
         out.list(configs.entrySet(), entry -> {
             out.string(entry.getKey());
             out.nullableString(entry.getValue());

@@ -1,6 +1,7 @@
 package io.kagami.broker.mirror;
 
 import io.kagami.broker.api.Handler;
+import io.kagami.broker.api.mirrors.InspectionHandler;
 import io.kagami.broker.api.mirrors.MirrorHandler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.coordinator.CoordinatorGroups;
@@ -8,6 +9,7 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.OffsetRetention;
+import io.kagami.broker.mirror.verify.RecordVerifier;
 import io.kagami.broker.partition.CleaningGate;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.peer.Peers;
@@ -17,6 +19,7 @@ import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.ports.LocalAcls;
+import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.runtime.RunningMirrors;
 import io.kagami.mirror.status.MirrorPeer;
 import io.kagami.protocol.PrivateApi;
@@ -62,11 +65,14 @@ public final class BrokerMirrors implements AutoCloseable {
     private final MirrorChanges changes;
     private final RunningMirrors engine;
     private final SalvageLoop salvage;
+    private final Inspections inspections;
+    private final RecordVerifier verifier;
     private final Supplier<EngineOptions> options;
     private volatile boolean closed;
 
     private BrokerMirrors(
             Cluster cluster,
+            Partitions partitions,
             NodeCalls calls,
             List<InternalTopic> internalTopics,
             StateStore states,
@@ -85,6 +91,8 @@ public final class BrokerMirrors implements AutoCloseable {
         this.changes = changes;
         this.engine = engine;
         this.salvage = salvage;
+        this.inspections = new Inspections(engine);
+        this.verifier = new RecordVerifier(cluster, partitions, calls, inspections);
         this.options = options;
     }
 
@@ -135,6 +143,7 @@ public final class BrokerMirrors implements AutoCloseable {
         calls.serve(MirrorPeer.class, engine::peer);
         BrokerMirrors mirrors = new BrokerMirrors(
                 cluster,
+                partitions,
                 calls,
                 List.of(stateTopic, ledgerTopic),
                 states,
@@ -230,6 +239,7 @@ public final class BrokerMirrors implements AutoCloseable {
     /** Of the private mirror RPCs, by api key. */
     public Map<Short, Handler> handlers(ConfigAdmission admission) {
         Map<Short, Handler> handlers = new HashMap<>(new MirrorHandler(cluster, engine, admission).handlers());
+        handlers.putAll(new InspectionHandler(cluster, inspections, admission, verifier::verify).handlers());
         handlers.put(PrivateApi.NODE_CALLS.key(), calls::handle);
         handlers.put(PrivateApi.READ_MIRROR_LEDGER.key(), new LedgerHandler(cluster, ledger));
         handlers.putAll(new StateHandler(cluster, states, local).handlers());
@@ -243,6 +253,7 @@ public final class BrokerMirrors implements AutoCloseable {
         engine.close();
         changes.close();
         salvage.close();
+        verifier.close();
         states.close();
         ledger.close();
     }

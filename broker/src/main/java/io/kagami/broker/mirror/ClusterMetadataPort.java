@@ -5,6 +5,7 @@ import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
+import io.kagami.broker.core.cluster.ClusterRules;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.partition.CleaningGate;
@@ -13,6 +14,8 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorError;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -126,8 +129,24 @@ final class ClusterMetadataPort implements LocalCluster {
     }
 
     /** A single node ignores {@code default.replication.factor} here, because a server file from a cluster must not keep it from mirroring. */
+    @Override
+    public int replicationFactor() {
+        return leadership.singleNode() ? 1 : replicationFactor;
+    }
+
     private Placement placement() {
-        return Placement.automatic(leadership.singleNode() ? 1 : replicationFactor);
+        return Placement.automatic(replicationFactor());
+    }
+
+    @Override
+    public Optional<Refused> creationProblem(String topic, int partitions) {
+        if (OwnTopics.contains(topic)) {
+            return Optional.of(internalTopic(topic));
+        }
+        ClusterImage image = cluster.image();
+        return ClusterRules.checkNewTopic(image, topic, partitions)
+                .or(() -> placement().check(image.brokers()))
+                .map(refusal -> new Refused(refusal.errorCode(), refusal.message()));
     }
 
     @Override
@@ -137,10 +156,13 @@ final class ClusterMetadataPort implements LocalCluster {
 
     /** Its partitions would take no writes of the broker while they are mirrored. */
     private static CompletionStage<LocalTopic> brokersOwn(String topic) {
-        return CompletableFuture.failedFuture(new Refused(
+        return CompletableFuture.failedFuture(internalTopic(topic));
+    }
+
+    private static Refused internalTopic(String topic) {
+        return new Refused(
                 Errors.INVALID_TOPIC_EXCEPTION.code(),
-                "Topic '" + topic
-                        + "' is internal and is not mirrored; use groups.include to sync committed offsets."));
+                "Topic '" + topic + "' is internal and is not mirrored; use groups.include to sync committed offsets.");
     }
 
     @Override

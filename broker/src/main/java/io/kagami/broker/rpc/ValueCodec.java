@@ -7,6 +7,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
@@ -46,6 +47,7 @@ record ValueCodec(String schema, BiConsumer<ByteWriter, Object> writer, Function
         all.put(Long.class, all.get(long.class).nullable());
         all.put(String.class, new ValueCodec("string", (out, v) -> out.string((String) v), ByteReader::string));
         all.put(Uuid.class, new ValueCodec("uuid", (out, v) -> out.uuid((Uuid) v), ByteReader::uuid).nullable());
+        all.put(ByteBuffer.class, new ValueCodec("bytes", (out, v) -> out.bytes((ByteBuffer) v), ByteReader::bytes));
         all.put(Void.class, new ValueCodec("void", (out, v) -> {}, in -> null));
         return Map.copyOf(all);
     }

@@ -1,12 +1,16 @@
 package io.kagami.cli.demo;
 
-import io.kagami.cli.demo.LogComparer.Compared;
+import io.kagami.cli.verify.Verification;
+import io.kagami.cli.verify.VerifyReport;
+import io.kagami.cli.verify.VerifyScope;
 import io.kagami.cli.view.Bar;
+import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterMetadata;
@@ -22,7 +26,6 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -98,7 +101,7 @@ public final class Demo implements AutoCloseable {
             }
             startKagami();
             mirror(source, topics);
-            boolean identical = prove(source, topics);
+            boolean identical = topics.isEmpty() || verify();
             steps.print("");
             steps.print(
                     identical
@@ -205,37 +208,35 @@ public final class Demo implements AutoCloseable {
         }
     }
 
-    private boolean prove(String source, List<String> topics) {
-        steps.begin("Fetching every record batch from both clusters");
-        List<Compared> results;
-        try (Wire a = connect(source);
-                Wire b = connect(kagami.bootstrap())) {
-            long[] bytes = {0};
-            boolean moving = plan.source() != null;
-            results = LogComparer.compare(a.client(), b.client(), topics, moving, compared -> {
-                bytes[0] += compared.bytes();
-                steps.show(List.of(
-                        compared.topic() + "-" + compared.partition() + ", " + Numbers.bytes(bytes[0]) + " compared"));
-            });
+    /** Runs {@code kagami mirrors --verify}. The demo's broker has no authorizer, so only the records decide. */
+    private boolean verify() {
+        steps.begin("Comparing every record batch with the source");
+        VerifyReport report;
+        try (Wire wire = connect(kagami.bootstrap())) {
+            report = new Verification(
+                            wire,
+                            VerifyScope.all(MIRROR),
+                            progress -> steps.show(List.of(Numbers.bytes(progress.bytes()) + " compared")))
+                    .run();
         }
         steps.done("Compared source and destination byte for byte");
         steps.print("");
-        report(results);
-        return results.stream().allMatch(Compared::identical);
+        List<MirrorFinding> problems =
+                report.findings().stream().filter(this::concernsTheCopy).toList();
+        print(report.table(), problems);
+        return problems.isEmpty();
     }
 
-    private void report(List<Compared> results) {
-        Map<String, List<Compared>> byTopic = new TreeMap<>();
-        results.forEach(result -> byTopic.computeIfAbsent(result.topic(), name -> new ArrayList<>())
-                .add(result));
-        Table table = new Table("TOPIC", "PARTITIONS", "BATCHES", "RECORDS", "BYTES", "IDENTICAL");
-        byTopic.forEach((topic, of) -> table.row(
-                topic,
-                of.size(),
-                Numbers.count(of.stream().mapToLong(Compared::batches).sum()),
-                Numbers.count(of.stream().mapToLong(Compared::records).sum()),
-                Numbers.count(of.stream().mapToLong(Compared::bytes).sum()),
-                of.stream().allMatch(Compared::identical) ? "yes" : "NO"));
+    /** Only a user's source may have received records since the mirror caught up. */
+    private boolean concernsTheCopy(MirrorFinding finding) {
+        return switch (finding.kind()) {
+            case "RECORDS", "PARTITIONS", "NO_MATCH" -> true;
+            case "LAG", "LOG_START" -> plan.source() == null;
+            default -> false;
+        };
+    }
+
+    private void print(Table table, List<MirrorFinding> problems) {
         boolean heading = true;
         for (String line : table.lines()) {
             String coloured = line.endsWith("yes")
@@ -244,11 +245,7 @@ public final class Demo implements AutoCloseable {
             steps.print("  " + (heading ? screen.bold(line) : coloured));
             heading = false;
         }
-        results.stream()
-                .filter(result -> !result.identical())
-                .limit(20)
-                .forEach(result -> steps.print(
-                        "  " + screen.red(result.topic() + "-" + result.partition() + ": " + result.difference())));
+        problems.stream().limit(20).forEach(problem -> steps.print("  " + screen.red(FindingLines.line(problem))));
     }
 
     private void failOver(String source) {

@@ -28,6 +28,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -308,6 +309,19 @@ final class Discovery {
                     + "; topics without a DESCRIBE or READ ACL for the mirror's principal are not listed");
         }
         return notes;
+    }
+
+    /** The selected source topics that are not mirrored, or only partially, with the reasons. */
+    Map<String, String> unmirrored(TopicSelector selected) {
+        Map<String, String> reasons = unmirrored.reasons();
+        for (String name : mirror.config().includedNames()) {
+            if (source.faults().isDenied(AclOperation.DESCRIBE, name)
+                    && mirror.cluster().topic(name).isEmpty()) {
+                reasons.put(name, "allow the mirror's principal READ and DESCRIBE_CONFIGS on the topic");
+            }
+        }
+        reasons.keySet().removeIf(topic -> !selected.matches(topic));
+        return reasons;
     }
 
     /** Fails the partitions from {@code first} upwards if two consecutive refreshes lack them. */

@@ -28,23 +28,32 @@ import org.apache.kafka.common.protocol.Errors;
 final class ExistingTopicCheck {
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final PartitionLeaders leaders;
+    private final Previewer previewer;
     private final ClusterMetadata.Topic topic;
     private final LocalTopic destination;
     private final Set<Permit> permits;
     private final Consumer<TopicResult> done;
 
+    /** See {@link PartitionLeaders#previewTruncation}. */
+    interface Previewer {
+        void preview(
+                LocalTopic topic,
+                Set<Permit> permits,
+                List<KnownCommon.Memory> sourceMemory,
+                Consumer<TruncationPreview> then);
+    }
+
     ExistingTopicCheck(
             MirrorContext mirror,
             SourceCluster source,
-            PartitionLeaders leaders,
+            Previewer previewer,
             ClusterMetadata.Topic topic,
             LocalTopic destination,
             Set<Permit> permits,
             Consumer<TopicResult> done) {
         this.mirror = mirror;
         this.source = source;
-        this.leaders = leaders;
+        this.previewer = previewer;
         this.topic = topic;
         this.destination = destination;
         this.permits = permits;
@@ -73,7 +82,7 @@ final class ExistingTopicCheck {
                 List<KnownCommon.Memory> memory = IntStream.range(0, destination.partitions())
                         .mapToObj(partition -> response.memory(destination.topicId(), partition))
                         .toList();
-                leaders.previewTruncation(destination, permits, memory, this::decide);
+                previewer.preview(destination, permits, memory, this::decide);
             }
         });
     }

@@ -2,14 +2,20 @@ package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.Syncs;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -32,8 +38,8 @@ public final class MirrorCoordinator {
         this.source = source;
         this.leaders = leaders;
         this.syncs = syncs;
-        this.starter =
-                new TopicStarter(mirror, source, leaders, syncs.configSync().sourceConfigs());
+        this.starter = new TopicStarter(
+                mirror, source, leaders::previewTruncation, syncs.configSync().sourceConfigs());
         this.discovery = new Discovery(mirror, source, leaders, starter);
         this.receipts = new Receipts(mirror, source, leaders, syncs, this::onReceipt);
         this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, receipts);
@@ -90,7 +96,22 @@ public final class MirrorCoordinator {
 
     /** Evaluates the mirror's filters and ACLs on the source. */
     public void checkSource(Consumer<SourceCheck> then) {
-        new SourceInspection(mirror, source, then).start();
+        new SourceInspection(mirror, source, mirror::covers, result -> then.accept(result.check())).start();
+    }
+
+    public void plan(StopRequest start, CompletableFuture<PlanClusterMirrorResponse> response) {
+        new StartPlan(mirror, source, leaders::previewTruncation, start, response).begin();
+    }
+
+    public void check(StopRequest request, long maxLagMs, CompletableFuture<CheckClusterMirrorResponse> response) {
+        ReadinessCheck check = new ReadinessCheck(mirror, source, syncs, request, maxLagMs);
+        TopicSelector selected = TopicSelection.selector(request.topics(), request.exclude());
+        syncs.compareGroups(() -> leaders.statusesOfAllBrokers(
+                check.topics(), statuses -> response.complete(check.run(statuses, discovery.unmirrored(selected)))));
+    }
+
+    public void verify(StopRequest request, CompletableFuture<VerifyMirrorTopicsResponse> response) {
+        new TopicVerification(mirror, source, leaders, syncs, request, response).begin();
     }
 
     /** See {@link io.kagami.mirror.status.LeaderEvents#topicUnknown}. */

@@ -2,6 +2,7 @@ package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PatternAdvice;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.source.SourceCluster;
@@ -12,10 +13,14 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Node;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.ListGroupsRequestData;
@@ -36,7 +41,10 @@ final class SourceInspection {
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final Consumer<SourceCheck> done;
+    private final Predicate<String> needed;
+    private final Consumer<Result> done;
+    private final Map<Integer, String> unreachable = new TreeMap<>();
+    private final Map<AclOperation, List<String>> denied = new EnumMap<>(AclOperation.class);
     private final SortedSet<String> groups = new TreeSet<>();
     /** Null until the source has listed them. */
     private SortedSet<String> topics;
@@ -44,9 +52,23 @@ final class SourceInspection {
     private int pendingBrokers;
     private int unlistedBrokers;
     private boolean aclsRequested;
+    private boolean aclsKnown;
     private boolean finished;
 
-    SourceInspection(MirrorContext mirror, SourceCluster source, Consumer<SourceCheck> done) {
+    /**
+     * @param unreachable by id, why an advertised broker cannot be used
+     * @param denied the needed topics on which the mirror's principal lacks an operation
+     * @param aclsKnown false if the source did not report the principal's operations
+     */
+    record Result(
+            SourceCheck check,
+            Map<Integer, String> unreachable,
+            Map<AclOperation, List<String>> denied,
+            boolean aclsKnown) {}
+
+    /** @param needed the topics whose ACLs are checked */
+    SourceInspection(MirrorContext mirror, SourceCluster source, Predicate<String> needed, Consumer<Result> done) {
+        this.needed = needed;
         this.mirror = mirror;
         this.source = source;
         this.done = done;
@@ -69,7 +91,9 @@ final class SourceInspection {
             finish();
         }
         for (Node node : metadata.nodes().values()) {
-            source.connect(node.id(), this::checkAcls, failure -> brokerDone());
+            unreachable.put(
+                    node.id(), node.host() + ":" + node.port() + " did not respond within " + TIMEOUT_MS / 1000 + " s");
+            source.connect(node.id(), this::checkAcls, failure -> brokerFailed(node.id(), failure));
         }
     }
 
@@ -83,7 +107,7 @@ final class SourceInspection {
                 .setAllowAutoTopicCreation(false)
                 .setIncludeTopicAuthorizedOperations(true)
                 .setTopics(topics.stream()
-                        .filter(mirror::covers)
+                        .filter(needed)
                         .map(name -> new MetadataRequestData.MetadataRequestTopic().setName(name))
                         .toList());
         mirror.onLoop(
@@ -94,6 +118,7 @@ final class SourceInspection {
                                 .topics()
                                 .forEach(topic -> onOperations(topic.name(), topic.topicAuthorizedOperations()));
                     }
+                    aclsKnown = true;
                     listGroups(connection);
                 },
                 failure -> listGroups(connection));
@@ -102,12 +127,14 @@ final class SourceInspection {
     private void onOperations(String topic, int operations) {
         // Every visible topic has DESCRIBE; without it, the source does not report operations.
         if (has(operations, AclOperation.DESCRIBE)) {
-            for (AclOperation needed : List.of(AclOperation.READ, AclOperation.DESCRIBE_CONFIGS)) {
+            for (AclOperation operation : List.of(AclOperation.READ, AclOperation.DESCRIBE_CONFIGS)) {
+                boolean allowed = has(operations, operation);
                 source.faults()
                         .onResponse(
-                                needed,
-                                topic,
-                                (has(operations, needed) ? Errors.NONE : Errors.TOPIC_AUTHORIZATION_FAILED).code());
+                                operation, topic, (allowed ? Errors.NONE : Errors.TOPIC_AUTHORIZATION_FAILED).code());
+                if (!allowed) {
+                    denied.computeIfAbsent(operation, key -> new ArrayList<>()).add(topic);
+                }
             }
         }
     }
@@ -125,9 +152,15 @@ final class SourceInspection {
                         response.groups().forEach(group -> groups.add(group.groupId()));
                         unlistedBrokers -= response.errorCode() == 0 ? 1 : 0;
                     }
+                    unreachable.remove(connection.node().id());
                     brokerDone();
                 },
-                failure -> brokerDone());
+                failure -> brokerFailed(connection.node().id(), failure));
+    }
+
+    private void brokerFailed(int id, Throwable failure) {
+        unreachable.put(id, Texts.reason(failure));
+        brokerDone();
     }
 
     private void brokerDone() {
@@ -168,7 +201,7 @@ final class SourceInspection {
                     .add(
                             "the source lists no group; if it has groups, allow the mirror's principal DESCRIBE on them, or their offsets are not synced");
         }
-        done.accept(check);
+        done.accept(new Result(check, new TreeMap<>(unreachable), Map.copyOf(denied), aclsKnown));
     }
 
     /** @param names null if the source has not listed them */

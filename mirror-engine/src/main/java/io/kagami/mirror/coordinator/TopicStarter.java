@@ -10,7 +10,6 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
-import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.sync.TopicOverrides;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.TopicResult;
@@ -41,13 +40,14 @@ final class TopicStarter {
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final PartitionLeaders leaders;
+    private final ExistingTopicCheck.Previewer previewer;
     private final TopicOverrides overrides;
 
-    TopicStarter(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, SourceConfigs configs) {
+    TopicStarter(
+            MirrorContext mirror, SourceCluster source, ExistingTopicCheck.Previewer previewer, SourceConfigs configs) {
         this.mirror = mirror;
         this.source = source;
-        this.leaders = leaders;
+        this.previewer = previewer;
         this.overrides = new TopicOverrides(mirror, configs);
     }
 
@@ -83,7 +83,8 @@ final class TopicStarter {
                 failed);
     }
 
-    private List<String> resolve(
+    /** The source topics that the words select. Words that select nothing are added to {@code refused}. */
+    List<String> resolve(
             List<String> words, List<String> exclude, ClusterMetadata metadata, List<TopicResult> refused) {
         Map<String, Boolean> names = new LinkedHashMap<>();
         TopicSelector taken = TopicSelection.selector(List.of(), exclude);
@@ -314,7 +315,7 @@ final class TopicStarter {
                             + "destination topic first (kafka-topics --delete)"));
             return;
         }
-        new ExistingTopicCheck(mirror, source, leaders, topic, destination, permits, done).begin();
+        new ExistingTopicCheck(mirror, source, previewer, topic, destination, permits, done).begin();
     }
 
     private void create(
@@ -327,6 +328,11 @@ final class TopicStarter {
                 return;
             }
             epochs.put(info.partition(), EpochFence.initial(info.leaderEpoch()));
+        }
+        Optional<Refused> problem = mirror.cluster().creationProblem(topic.name(), epochs.size());
+        if (problem.isPresent() && !startedMeanwhile(topic)) {
+            done.accept(TopicResults.failed(topic.name(), problem.get()));
+            return;
         }
         if (dryRun) {
             done.accept(new TopicResult(

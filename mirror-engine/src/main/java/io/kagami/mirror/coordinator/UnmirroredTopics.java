@@ -15,6 +15,7 @@ import org.slf4j.LoggerFactory;
 final class UnmirroredTopics {
     private static final Logger LOG = LoggerFactory.getLogger(UnmirroredTopics.class);
     private static final int NAMED_MAX = 10;
+    private static final String OCCUPIED = "a destination topic outside this mirror has the same name";
 
     private final String mirror;
     private final SortedSet<String> occupied = new TreeSet<>();
@@ -28,7 +29,7 @@ final class UnmirroredTopics {
     void occupied(SortedSet<String> now) {
         for (String topic : now) {
             if (!occupied.contains(topic)) {
-                warn(topic, "a destination topic outside this mirror has the same name");
+                warn(topic, OCCUPIED);
             }
         }
         occupied.clear();
@@ -57,6 +58,13 @@ final class UnmirroredTopics {
                 .addKeyValue("topic", topic)
                 .addKeyValue("reason", why)
                 .log("A source topic is not mirrored, or only partially");
+    }
+
+    /** The reason for each topic. */
+    SortedMap<String, String> reasons() {
+        SortedMap<String, String> reasons = new TreeMap<>(failed);
+        occupied.forEach(topic -> reasons.put(topic, OCCUPIED));
+        return reasons;
     }
 
     /** For describe. The list is bounded. */

@@ -3,6 +3,7 @@ package io.kagami.mirror.core;
 import io.kagami.mirror.core.ConfigRules.Action;
 import io.kagami.mirror.core.ConfigRules.Change;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,9 @@ public record DestinationConfigs(
         Predicate<String> excluded,
         BinaryOperator<String> problem) {
 
+    /** Ends the sentence about a config that is deliberately not synced. */
+    public static final String EXCLUDED = " (topic.properties.exclude)";
+
     /** The value in effect, or null for an unknown key. */
     public String value(String key) {
         String override = overrides.get(key);
@@ -41,6 +45,17 @@ public record DestinationConfigs(
                         ? new Change(change.key(), change.value(), Action.APPLY, null)
                         : change)
                 .toList();
+    }
+
+    /** These configs after a sync. */
+    public DestinationConfigs synced(EffectiveConfigs source, boolean accepted) {
+        Map<String, String> after = new HashMap<>(overrides);
+        for (Change change : changes(source, accepted)) {
+            if (change.action() == Action.APPLY) {
+                after.compute(change.key(), (key, before) -> change.value());
+            }
+        }
+        return new DestinationConfigs(after, defaults, excluded, problem);
     }
 
     /**
@@ -67,7 +82,7 @@ public record DestinationConfigs(
                     && !named.contains(key)
                     && !wanted.trim().equals(actual)) {
                 sentences.add(key + " is " + wanted + " on the source and " + (actual == null ? "unset" : actual)
-                        + " on the destination" + (excluded.test(key) ? " (topic.properties.exclude)" : ""));
+                        + " on the destination" + (excluded.test(key) ? EXCLUDED : ""));
             }
         });
         return sentences;

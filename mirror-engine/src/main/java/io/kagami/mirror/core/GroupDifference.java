@@ -22,6 +22,11 @@ public enum GroupDifference {
         return text;
     }
 
+    /** Whether it follows from lag, or from a group that does not exist on the source. */
+    public boolean isExpected() {
+        return this == CLAMPED || this == GONE || this == DESTINATION_ONLY;
+    }
+
     /**
      * Returns null if there is no difference.
      *

@@ -89,6 +89,16 @@ public interface LocalCluster {
             Map<Integer, Integer> leaderEpoch,
             Map<String, String> configs);
 
+    /** Why {@link #createMirrorTopic} would be refused now. */
+    default Optional<Refused> creationProblem(String topic, int partitions) {
+        return Optional.empty();
+    }
+
+    /** The replication factor of new mirror topics. */
+    default int replicationFactor() {
+        return 1;
+    }
+
     /** Makes an existing local topic (same id) a mirror topic again; refused as long as a stop of it has not ended. */
     CompletionStage<LocalTopic> adoptMirrorTopic(String mirror, String topic, Uuid sourceTopicId, Set<Permit> permits);
 

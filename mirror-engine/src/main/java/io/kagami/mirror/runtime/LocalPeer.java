@@ -15,10 +15,13 @@ import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +48,7 @@ final class LocalPeer implements MirrorPeer {
         this.coordination = coordination;
     }
 
-    private <T> CompletionStage<T> serve(Consumer<CompletableFuture<T>> work) {
+    <T> CompletionStage<T> serve(Consumer<CompletableFuture<T>> work) {
         CompletableFuture<T> response = new CompletableFuture<>();
         requests.add(response);
         mirror.executor().post(() -> {
@@ -197,6 +200,21 @@ final class LocalPeer implements MirrorPeer {
     @Override
     public CompletionStage<SourceCheck> checkSource() {
         return coordinate((current, response) -> current.coordinator().checkSource(response::complete));
+    }
+
+    @Override
+    public CompletionStage<PlanClusterMirrorResponse> plan(StopRequest start) {
+        return coordinate((current, response) -> current.coordinator().plan(start, response));
+    }
+
+    @Override
+    public CompletionStage<CheckClusterMirrorResponse> check(StopRequest topics, long maxLagMs) {
+        return coordinate((current, response) -> current.coordinator().check(topics, maxLagMs, response));
+    }
+
+    @Override
+    public CompletionStage<VerifyMirrorTopicsResponse> verify(StopRequest topics) {
+        return coordinate((current, response) -> current.coordinator().verify(topics, response));
     }
 
     /** Fails the open calls, whose tasks the loop will drop. */

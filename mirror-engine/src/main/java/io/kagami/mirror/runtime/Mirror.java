@@ -9,13 +9,19 @@ import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.leader.MirrorLeader;
 import io.kagami.mirror.leader.SourceRefresh;
 import io.kagami.mirror.ports.Leadership;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.source.RangeReader;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.MirrorPeer;
 import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.sync.ConfigSync;
 import io.kagami.mirror.sync.RetentionGuard;
 import io.kagami.mirror.sync.Syncs;
+import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.client.ClusterClient;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -29,6 +35,7 @@ final class Mirror {
     private final MirrorLeader leader;
     private final SourceRefresh refresh;
     private final LocalPeer peer;
+    private final RangeReader ranges;
     private final MirrorPeer.Directory peers;
     private final CoordinatorLink link;
     private final UnaryOperator<PartitionLeaders> routing;
@@ -54,6 +61,7 @@ final class Mirror {
         this.routing = routing;
         this.source = new SourceCluster(mirror, client, pinned, clusterId -> leader().onWrongCluster());
         this.configs = new ConfigSync(mirror, source);
+        this.ranges = new RangeReader(mirror, source);
         this.peers = (node, name, timeoutMs) ->
                 node == mirror.leadership().self() ? peer() : others.on(node, name, timeoutMs);
         this.link = new CoordinatorLink(mirror, peers);
@@ -171,6 +179,31 @@ final class Mirror {
         return link;
     }
 
+    /** Reads batches of a mirror topic from the source. Thread-safe. */
+    CompletionStage<RangeReader.Batches> readSource(String topic, int partition, long offset, int bytes) {
+        return peer.serve(result -> ranges.read(SourceKey.of(ownTopic(topic), partition), offset, bytes, result));
+    }
+
+    /** Whether compaction may have removed records of a mirror topic on either cluster. Thread-safe. */
+    CompletionStage<Boolean> isCompacted(String topic) {
+        return peer.serve(result -> result.complete(mirror.compacted(topic)
+                || configs.sourceConfigs()
+                        .last(topic)
+                        .filter(onSource -> onSource.values()
+                                .getOrDefault("cleanup.policy", "")
+                                .contains("compact"))
+                        .isPresent()));
+    }
+
+    private LocalTopic ownTopic(String name) {
+        return mirror.cluster()
+                .topic(name)
+                .filter(topic -> mirror.name().equals(topic.mirror()))
+                .orElseThrow(() -> new Refused(
+                        MirrorError.TOPIC_NOT_IN_CLUSTER_MIRROR.code(),
+                        "the topic does not belong to mirror " + mirror.name()));
+    }
+
     /** This and the next two need a node that is the coordinator. */
     Syncs syncs() {
         return coordination.syncs();
@@ -194,6 +227,7 @@ final class Mirror {
         configs.close();
         refresh.enable(false);
         leader.close();
+        ranges.close();
         source.close();
         mirror.meters().close();
     }

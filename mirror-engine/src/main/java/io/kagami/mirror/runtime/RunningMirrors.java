@@ -66,7 +66,7 @@ public final class RunningMirrors implements MirrorEngine {
     private final LocalGroups groups;
     private final SyncedOffsets synced;
     private final MirrorPeer.Directory peers;
-    private EngineOptions options;
+    private volatile EngineOptions options;
     private final InstantSource clock;
     private final MeterRegistry registry;
     private final EventLoopGroup group;
@@ -193,7 +193,7 @@ public final class RunningMirrors implements MirrorEngine {
         return config;
     }
 
-    private ClusterClient client(String mirror, MirrorConfig config) {
+    ClusterClient client(String mirror, MirrorConfig config) {
         if (!config.problems().isEmpty()) {
             return new DisabledClient(
                     "invalid stored " + MirrorConfig.invalid(config.problems()).getMessage()
@@ -213,12 +213,13 @@ public final class RunningMirrors implements MirrorEngine {
                 Duration.ofMillis(config.fetchTimeoutMs())));
     }
 
-    private void begin(MirrorSpec spec) {
-        MirrorConfig config = parse(spec);
+    MirrorLoop loop(String name) {
+        return new MirrorLoop(name, clock);
+    }
 
-        MirrorLoop loop = new MirrorLoop(spec.name(), clock);
-        MirrorContext context = new MirrorContext(
-                spec.name(),
+    MirrorContext context(String name, MirrorConfig config, MirrorLoop loop, MeterRegistry meters) {
+        return new MirrorContext(
+                name,
                 config,
                 options,
                 loop,
@@ -228,7 +229,13 @@ public final class RunningMirrors implements MirrorEngine {
                 ledger,
                 groups,
                 synced,
-                new MirrorMeters(registry, spec.name(), loop));
+                new MirrorMeters(meters, name, loop));
+    }
+
+    private void begin(MirrorSpec spec) {
+        MirrorConfig config = parse(spec);
+        MirrorLoop loop = loop(spec.name());
+        MirrorContext context = context(spec.name(), config, loop, registry);
         Mirror mirror = new Mirror(
                 context, budget, client(spec.name(), config), spec.sourceClusterId(), peers, UnaryOperator.identity());
         mirrors.put(spec.name(), new Entry(spec, loop, mirror, new AtomicBoolean()));
@@ -256,7 +263,7 @@ public final class RunningMirrors implements MirrorEngine {
         return running(mirror).peer();
     }
 
-    private Mirror running(String name) {
+    Mirror running(String name) {
         Entry entry = mirrors.get(name);
         if (entry == null) {
             throw new Refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror \"" + name + "\".");
@@ -264,7 +271,7 @@ public final class RunningMirrors implements MirrorEngine {
         return entry.mirror();
     }
 
-    private <T> CompletionStage<T> atCoordinator(
+    <T> CompletionStage<T> atCoordinator(
             String mirror, long timeoutMs, boolean repeatable, Function<MirrorPeer, CompletionStage<T>> work) {
         try {
             return running(mirror).link().call(FORWARD_TIMEOUT_MS + timeoutMs, repeatable, work);

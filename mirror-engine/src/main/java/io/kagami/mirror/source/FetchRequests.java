@@ -64,15 +64,19 @@ public final class FetchRequests {
 
     /** Requests one byte outside any session. A broker returns the first batch whole regardless of the limit. */
     static FetchRequestData oneBatch(SourceKey key, long offset, int leaderEpoch, int waitMs) {
+        return sessionless(key, offset, leaderEpoch, waitMs, 1);
+    }
+
+    static FetchRequestData sessionless(SourceKey key, long offset, int leaderEpoch, int waitMs, int bytes) {
         FetchPartition partition = new FetchPartition()
                 .setPartition(key.partition())
                 .setFetchOffset(offset)
                 .setCurrentLeaderEpoch(leaderEpoch)
-                .setPartitionMaxBytes(1);
+                .setPartitionMaxBytes(bytes);
         return new FetchRequestData()
                 .setMaxWaitMs(waitMs)
                 .setMinBytes(1)
-                .setMaxBytes(1)
+                .setMaxBytes(bytes)
                 .setSessionEpoch(FetchSession.FINAL_EPOCH)
                 .setTopics(List.of(new FetchTopic()
                         .setTopic(key.topic())

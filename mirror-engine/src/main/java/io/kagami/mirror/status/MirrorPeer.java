@@ -5,9 +5,12 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -72,4 +75,10 @@ public interface MirrorPeer {
     CompletionStage<MirrorDescription> describe(boolean withPartitions);
 
     CompletionStage<SourceCheck> checkSource();
+
+    CompletionStage<PlanClusterMirrorResponse> plan(StopRequest start);
+
+    CompletionStage<CheckClusterMirrorResponse> check(StopRequest topics, long maxLagMs);
+
+    CompletionStage<VerifyMirrorTopicsResponse> verify(StopRequest topics);
 }

@@ -61,8 +61,7 @@ final class AclSync {
     }
 
     private boolean isEnabled() {
-        return !mirror.config().syncs().aclsInclude().isEmpty()
-                && !mirror.config().syncs().aclsExclude().matchesAll();
+        return mirror.config().syncs().syncsAcls();
     }
 
     private boolean isActive() {
@@ -190,12 +189,21 @@ final class AclSync {
         return Optional.ofNullable(timer.report().errorMessage());
     }
 
-    /** Credentials are compared at each call, so a user that was just created is no longer named. */
     List<String> differences() {
+        return Stream.concat(aclDifferences().stream(), credentialDifferences().stream())
+                .toList();
+    }
+
+    List<String> aclDifferences() {
+        return isEnabled() ? aclDifferences : List.of();
+    }
+
+    /** Credentials are compared at each call, so a user that was just created is no longer named. */
+    List<String> credentialDifferences() {
         if (!isEnabled()) {
             return List.of();
         }
-        List<String> differences = new ArrayList<>(aclDifferences);
+        List<String> differences = new ArrayList<>();
         List<String> missing = sourceCredentials.stream()
                 .filter(each -> !local.hasCredential(each.user(), each.mechanism()))
                 .map(each -> "User:" + Printable.of(each.user()) + " (" + each.mechanism() + ")")

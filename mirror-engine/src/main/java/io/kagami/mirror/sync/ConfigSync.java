@@ -132,6 +132,26 @@ public final class ConfigSync {
         return sentences.stream().map(Printable::text).toList();
     }
 
+    /** Topics with the same difference share a sentence. */
+    List<String> differences(Collection<String> topics, int limit) {
+        Map<String, List<String>> topicsByText = new LinkedHashMap<>();
+        for (String topic : topics) {
+            differences(topic).forEach(text -> topicsByText
+                    .computeIfAbsent(text, key -> new ArrayList<>())
+                    .add(topic));
+        }
+        List<String> sentences = new ArrayList<>();
+        topicsByText.forEach((text, names) -> {
+            if (sentences.size() < limit) {
+                sentences.add((names.size() == 1 ? "topic " : "topics ") + Texts.some(names) + ": " + text);
+            }
+        });
+        if (topicsByText.size() > limit) {
+            sentences.add((topicsByText.size() - limit) + " more configs; --stop --dry-run lists them by topic");
+        }
+        return sentences;
+    }
+
     /** How many changes of the topic wait for the operator. A held log start counts if no config is held. */
     int heldCount(String topic) {
         long held = configs.last(topic).stream()
@@ -332,27 +352,6 @@ public final class ConfigSync {
             }
         }
 
-        /** Topics with the same difference share a note. */
-        private List<String> notes(Collection<String> ordered) {
-            Map<String, List<String>> topicsByText = new LinkedHashMap<>();
-            for (String topic : ordered) {
-                differences(topic).forEach(text -> topicsByText
-                        .computeIfAbsent(text, key -> new ArrayList<>())
-                        .add(topic));
-            }
-            List<String> notes = new ArrayList<>();
-            topicsByText.forEach((text, names) -> {
-                if (notes.size() < NOTES_MAX) {
-                    notes.add(DIFFERS + (names.size() == 1 ? "topic " : "topics ") + Texts.some(names) + ": " + text);
-                }
-            });
-            if (topicsByText.size() > NOTES_MAX) {
-                notes.add(DIFFERS + (topicsByText.size() - NOTES_MAX)
-                        + " more configs; --stop --dry-run lists them by topic");
-            }
-            return notes;
-        }
-
         private void end() {
             heldStarts.removeAll(released);
             int held = 0;
@@ -367,7 +366,9 @@ public final class ConfigSync {
                 }
             }
             heldFirst.addAll(others);
-            List<String> notes = notes(heldFirst);
+            List<String> notes = differences(heldFirst, NOTES_MAX).stream()
+                    .map(DIFFERS::concat)
+                    .toList();
             mirror.meters().configsHeld(held);
             problems = List.copyOf(troubles);
             String error = troubles.isEmpty()

@@ -4,18 +4,22 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.MirrorMeters;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.DestinationConfigs;
 import io.kagami.mirror.core.GroupDifference;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.MirrorMessages.Severity;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /** The entry point of this package: syncs group offsets and topic configs, each at its own interval. Used on the mirror's loop only. */
 public final class Syncs {
@@ -147,6 +151,55 @@ public final class Syncs {
                 done.accept(problems(topics));
             });
         }));
+    }
+
+    /**
+     * Runs one round of each sync, because the source's values keep changing, and reports what still differs for these topics. A difference that the
+     * mirror's configuration asks for, or that only lag causes, is a warning.
+     */
+    public void compare(List<String> topics, Consumer<List<MirrorFinding>> done) {
+        acls.timer()
+                .now(() -> configs.now(() -> groups.now(() -> {
+                    List<MirrorFinding> findings = new ArrayList<>();
+                    List<String> configTexts = configSync.differences(topics, Integer.MAX_VALUE);
+                    Map<Boolean, List<String>> excluded = configTexts.stream()
+                            .collect(Collectors.partitioningBy(text -> text.endsWith(DestinationConfigs.EXCLUDED)));
+                    add(findings, Severity.UNKNOWN, "SYNC", problems(topics));
+                    add(findings, Severity.ERROR, "CONFIG", excluded.get(false));
+                    add(findings, Severity.WARNING, "CONFIG", excluded.get(true));
+                    add(
+                            findings,
+                            Severity.ERROR,
+                            "GROUP_OFFSETS",
+                            comparison.differences(topics, kind -> !kind.isExpected()));
+                    add(
+                            findings,
+                            Severity.WARNING,
+                            "GROUP_OFFSETS",
+                            comparison.differences(topics, GroupDifference::isExpected));
+                    add(findings, Severity.WARNING, "GROUP_OFFSETS", groupSync.unsynced());
+                    add(findings, Severity.ERROR, "ACLS", acls.aclDifferences());
+                    add(findings, Severity.WARNING, "ACLS", acls.credentialDifferences());
+                    if (!mirror.config().syncs().syncsAcls()) {
+                        add(
+                                findings,
+                                Severity.WARNING,
+                                "ACLS",
+                                List.of("ACLs were not compared, because acls.include and acls.exclude select none"));
+                    }
+                    if (mirror.config().syncs().groups().isEmpty()) {
+                        add(
+                                findings,
+                                Severity.WARNING,
+                                "GROUP_OFFSETS",
+                                List.of("group offsets were not compared, because groups.include selects none"));
+                    }
+                    done.accept(findings);
+                })));
+    }
+
+    private static void add(List<MirrorFinding> findings, Severity severity, String kind, List<String> texts) {
+        texts.forEach(text -> findings.add(new MirrorFinding(severity, kind, null, text)));
     }
 
     /** What the last rounds could not do for these topics. */

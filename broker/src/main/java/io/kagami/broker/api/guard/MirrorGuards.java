@@ -18,7 +18,9 @@ import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
@@ -63,8 +65,15 @@ final class MirrorGuards {
                     STOP_MIRROR_TOPICS,
                     PAUSE_MIRROR_TOPICS,
                     RESUME_MIRROR_TOPICS,
-                    RECOVER_MIRROR_TOPICS ->
+                    RECOVER_MIRROR_TOPICS,
+                    VERIFY_MIRROR_TOPICS ->
                 Guard.single(ALTER, CLUSTER_MIRROR, MirrorTopicsRequest.class, MirrorTopicsRequest::mirror);
+            case VERIFY_MIRROR_RECORDS ->
+                Guard.single(
+                        ALTER, CLUSTER_MIRROR, VerifyMirrorRecordsRequest.class, VerifyMirrorRecordsRequest::mirror);
+            case CHECK_CLUSTER_MIRROR ->
+                Guard.single(DESCRIBE, CLUSTER_MIRROR, MirrorTopicsRequest.class, MirrorTopicsRequest::mirror);
+            case PLAN_CLUSTER_MIRROR -> MirrorGuards::plan;
             case LIST_CLUSTER_MIRRORS -> Guard.IN_HANDLER;
             case NODE_MESSAGES -> Guard.OPEN; // refused on all listeners but the controller listener, which checks it
             case DESCRIBE_CLUSTER_MIRRORS -> MirrorGuards::describe;
@@ -92,6 +101,16 @@ final class MirrorGuards {
                     PrivateApi.CREATE_CLUSTER_MIRROR,
                     new MirrorResponse(response.errorCode(), response.errorMessage(), response.topics(), warnings));
         });
+    }
+
+    /** A plan needs the right of the command that it previews: with configs, it connects to a source of the caller's choice. */
+    private static CompletionStage<ApiMessage> plan(Call call) {
+        PlanClusterMirrorRequest body = call.body(PlanClusterMirrorRequest.class);
+        return call.require(
+                body.configs().isEmpty() ? ALTER : CREATE,
+                CLUSTER_MIRROR,
+                body.start().mirror(),
+                Call::proceed);
     }
 
     private static CompletionStage<ApiMessage> alter(Call call) {

@@ -11,6 +11,7 @@ import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.Request;
 import java.util.List;
@@ -61,6 +62,9 @@ final class CatchUpHandler implements Handler {
     private static List<String> named(Body body) {
         if (body instanceof MirrorTopicsRequest topics) {
             return List.of(topics.mirror());
+        }
+        if (body instanceof PlanClusterMirrorRequest plan) {
+            return List.of(plan.start().mirror());
         }
         if (body instanceof AlterClusterMirrorRequest alteration) {
             return List.of(alteration.mirror());

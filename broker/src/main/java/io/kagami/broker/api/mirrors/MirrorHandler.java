@@ -161,7 +161,7 @@ public final class MirrorHandler {
                 warnings);
     }
 
-    private static Set<Permit> permits(PrivateApi api, List<String> options, Set<Permit> possible) {
+    static Set<Permit> permits(PrivateApi api, List<String> options, Set<Permit> possible) {
         Set<Permit> permits = EnumSet.noneOf(Permit.class);
         for (String option : options) {
             Permit permit;
@@ -202,7 +202,7 @@ public final class MirrorHandler {
         return new MirrorResponse(refused.errorCode(), refused.getMessage(), List.of(), List.of());
     }
 
-    private static Refused refusal(PrivateApi api, Throwable failure) {
+    static Refused refusal(PrivateApi api, Throwable failure) {
         Throwable cause = Causes.of(failure);
         if (cause instanceof Refused refused) {
             return refused;

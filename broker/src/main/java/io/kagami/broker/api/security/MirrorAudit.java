@@ -13,6 +13,8 @@ import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.PrivateMessage;
@@ -51,7 +53,7 @@ public final class MirrorAudit implements Handler {
                                 .thenApply(written -> response));
     }
 
-    /** Null for a request that cannot change a mirror. */
+    /** Null for a request that is never audited. */
     private static String event(ApiMessage request) {
         if (request instanceof PrivateMessage message) {
             return switch (message.api()) {
@@ -64,7 +66,11 @@ public final class MirrorAudit implements Handler {
                 case RESUME_MIRROR_TOPICS -> "mirror.resume";
                 case RECOVER_MIRROR_TOPICS -> "mirror.recover";
                 case WRITE_MIRROR_STATES -> "mirror.write-states";
-                case LIST_CLUSTER_MIRRORS,
+                case PLAN_CLUSTER_MIRROR -> "mirror.plan";
+                case CHECK_CLUSTER_MIRROR,
+                        VERIFY_MIRROR_TOPICS,
+                        VERIFY_MIRROR_RECORDS,
+                        LIST_CLUSTER_MIRRORS,
                         DESCRIBE_CLUSTER_MIRRORS,
                         READ_MIRROR_LEDGER,
                         READ_MIRROR_STATES,
@@ -109,6 +115,13 @@ public final class MirrorAudit implements Handler {
     private static List<Map<String, Object>> mirrorRequest(Body request, Body response) {
         if (request instanceof WriteMirrorStatesRequest write) {
             return List.of(result(write.mirror(), ((PartitionEpochsResponse) response).errorCode()));
+        }
+        if (request instanceof PlanClusterMirrorRequest plan) {
+            // With configs, a plan makes the broker connect to a new address.
+            short errorCode = ((PlanClusterMirrorResponse) response).errorCode();
+            return plan.configs().isEmpty()
+                    ? List.of()
+                    : List.of(configChange(plan.start().mirror(), errorCode, plan.configs().keySet().stream()));
         }
         MirrorResponse outcome = (MirrorResponse) response;
         if (request instanceof CreateClusterMirrorRequest create) {

@@ -44,6 +44,13 @@ public final class ByteReader {
         return new String(utf8, StandardCharsets.UTF_8);
     }
 
+    /** A copy, which outlives the input. */
+    public ByteBuffer bytes() {
+        byte[] copy = new byte[checked(in.getInt())];
+        in.get(copy);
+        return ByteBuffer.wrap(copy);
+    }
+
     public Uuid uuid() {
         return new Uuid(in.getLong(), in.getLong());
     }

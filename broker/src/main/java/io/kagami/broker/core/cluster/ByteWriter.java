@@ -1,5 +1,6 @@
 package io.kagami.broker.core.cluster;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
@@ -40,6 +41,14 @@ public final class ByteWriter {
         room(utf8.length);
         System.arraycopy(utf8, 0, bytes, size, utf8.length);
         size += utf8.length;
+        return this;
+    }
+
+    public ByteWriter bytes(ByteBuffer value) {
+        int32(value.remaining());
+        room(value.remaining());
+        value.duplicate().get(bytes, size, value.remaining());
+        size += value.remaining();
         return this;
     }
 

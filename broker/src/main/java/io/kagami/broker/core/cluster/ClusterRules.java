@@ -22,6 +22,7 @@ import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicGrown;
 import io.kagami.mirror.core.Desired;
 import io.kagami.protocol.MirrorError;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
@@ -55,6 +56,16 @@ public final class ClusterRules {
         return Optional.ofNullable(newName(state, name));
     }
 
+    public static Optional<Refusal> checkNewMirror(ClusterImage state, String name) {
+        return Optional.ofNullable(newMirror(state, name));
+    }
+
+    /** The rules of a new topic's name and partition count. */
+    public static Optional<Refusal> checkNewTopic(ClusterImage state, String name, int partitions) {
+        return checkNewName(state, name)
+                .or(() -> Optional.ofNullable(epochs(Collections.nCopies(partitions, 0), partitions)));
+    }
+
     private static Refusal refusal(ClusterState state, ClusterRecord record) {
         if (record instanceof ClusterIdSet r) {
             return clusterId(state, r);
@@ -71,7 +82,7 @@ public final class ClusterRules {
         } else if (record instanceof LeaderEpochRaised r) {
             return leaderEpochRaised(state, r);
         } else if (record instanceof MirrorCreated r) {
-            return ReplicationRules.checkMirrorsPossible(state).orElseGet(() -> mirrorCreated(state, r));
+            return ReplicationRules.checkMirrorsPossible(state).orElseGet(() -> newMirror(state, r.name()));
         } else if (record instanceof MirrorConfigChanged r) {
             return state.mirrors().containsKey(r.mirror()) ? null : unknownMirror(r.mirror());
         } else if (record instanceof AclsChanged r) {
@@ -239,17 +250,16 @@ public final class ClusterRules {
                 : Refusal.of(Errors.INVALID_REQUEST, "A leader epoch must not be negative: " + record.epoch() + ".");
     }
 
-    private static Refusal mirrorCreated(ClusterState state, MirrorCreated record) {
+    private static Refusal newMirror(ClusterImage state, String name) {
         try {
-            Topic.validate(record.name());
+            Topic.validate(name);
         } catch (InvalidTopicException e) {
             return Refusal.of(
                     MirrorError.INVALID_CLUSTER_MIRROR_NAME,
                     "Mirror names follow the rules of topic names. " + e.getMessage());
         }
-        return state.mirrors().containsKey(record.name())
-                ? Refusal.of(
-                        MirrorError.CLUSTER_MIRROR_ALREADY_EXISTS, "Mirror '" + record.name() + "' already exists.")
+        return state.mirrors().containsKey(name)
+                ? Refusal.of(MirrorError.CLUSTER_MIRROR_ALREADY_EXISTS, "Mirror '" + name + "' already exists.")
                 : null;
     }
 

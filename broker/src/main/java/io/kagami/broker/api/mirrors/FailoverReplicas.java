@@ -1,0 +1,50 @@
+package io.kagami.broker.api.mirrors;
+
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.ReplicationPolicy;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.mirror.Texts;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.Severity;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Decides whether the partitions that a failover writes to have enough in-sync replicas. */
+final class FailoverReplicas {
+    private FailoverReplicas() {}
+
+    static List<MirrorFinding> check(ClusterImage image, String mirror, Predicate<String> selected) {
+        List<String> blocked = new ArrayList<>();
+        List<String> degraded = new ArrayList<>();
+        for (TopicImage topic : image.topics().values()) {
+            boolean needed = OwnTopics.contains(topic.name())
+                    || (mirror.equals(topic.mirror()) && topic.mirrored() && selected.test(topic.name()));
+            ReplicationPolicy policy = needed ? image.policy(topic) : null;
+            for (int number = 0; needed && number < topic.partitions(); number++) {
+                PartitionImage partition = topic.partition(number);
+                if (partition.isr().size() < partition.replicationFactor()) {
+                    (partition.isr().size() < policy.minIsr(partition) ? blocked : degraded)
+                            .add(topic.name() + "-" + number);
+                }
+            }
+        }
+        List<MirrorFinding> findings = new ArrayList<>();
+        if (!blocked.isEmpty()) {
+            findings.add(
+                    new MirrorFinding(
+                            Severity.ERROR,
+                            "REPLICAS",
+                            null,
+                            Texts.some(blocked)
+                                    + ": the ISR is below min.insync.replicas, so a failover would wait; start the missing nodes"));
+        }
+        if (!degraded.isEmpty()) {
+            findings.add(
+                    new MirrorFinding(Severity.WARNING, "REPLICAS", null, Texts.some(degraded) + ": under-replicated"));
+        }
+        return findings;
+    }
+}

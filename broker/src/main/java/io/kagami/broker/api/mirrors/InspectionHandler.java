@@ -1,0 +1,147 @@
+package io.kagami.broker.api.mirrors;
+
+import io.kagami.broker.api.Handler;
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.ClusterRules;
+import io.kagami.broker.net.ErrorResponses;
+import io.kagami.mirror.ConfigAdmission;
+import io.kagami.mirror.core.Drain;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.runtime.Inspections;
+import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.PrivateMessage;
+import io.kagami.protocol.PrivateMessages;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.Errors;
+
+/** PlanClusterMirror, CheckClusterMirror, VerifyMirrorTopics and VerifyMirrorRecords, version 0. None of them changes a mirror. */
+public final class InspectionHandler {
+    private final Cluster cluster;
+    private final Inspections inspections;
+    private final ConfigAdmission admission;
+    private final Function<VerifyMirrorRecordsRequest, CompletionStage<VerifyMirrorRecordsResponse>> records;
+
+    public InspectionHandler(
+            Cluster cluster,
+            Inspections inspections,
+            ConfigAdmission admission,
+            Function<VerifyMirrorRecordsRequest, CompletionStage<VerifyMirrorRecordsResponse>> records) {
+        this.cluster = cluster;
+        this.inspections = inspections;
+        this.admission = admission;
+        this.records = records;
+    }
+
+    /** By api key. */
+    public Map<Short, Handler> handlers() {
+        return Map.ofEntries(
+                handler(PrivateApi.PLAN_CLUSTER_MIRROR, PlanClusterMirrorRequest.class, this::plan),
+                handler(PrivateApi.CHECK_CLUSTER_MIRROR, MirrorTopicsRequest.class, this::check),
+                handler(PrivateApi.VERIFY_MIRROR_TOPICS, MirrorTopicsRequest.class, this::verify),
+                handler(PrivateApi.VERIFY_MIRROR_RECORDS, VerifyMirrorRecordsRequest.class, records::apply));
+    }
+
+    private <B> Map.Entry<Short, Handler> handler(
+            PrivateApi api, Class<B> type, Function<B, CompletionStage<? extends Body>> work) {
+        Handler handler = (request, session) -> CompletableFuture.completedFuture(
+                        type.cast(((PrivateMessage) request.body()).body()))
+                .thenCompose(body -> work.apply(body).<Body>thenApply(response -> response))
+                .exceptionally(failure -> {
+                    Refused refused = MirrorHandler.refusal(api, failure);
+                    return ErrorResponses.ofMirror(api, refused.errorCode(), refused.getMessage());
+                })
+                .thenApply(response -> PrivateMessages.response(api, response));
+        return Map.entry(api.key(), new CatchUpHandler(cluster, handler));
+    }
+
+    private CompletionStage<PlanClusterMirrorResponse> plan(PlanClusterMirrorRequest request) {
+        String mirror = request.start().mirror();
+        Set<Permit> permits = MirrorHandler.permits(
+                PrivateApi.PLAN_CLUSTER_MIRROR,
+                request.start().options(),
+                EnumSet.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY));
+        StopRequest start =
+                new StopRequest(request.start().topics(), request.start().exclude(), permits, Drain.WAIT_MS);
+        if (request.configs().isEmpty()) {
+            return inspections.plan(mirror, start);
+        }
+        ClusterRules.checkNewMirror(cluster.image(), mirror).ifPresent(refusal -> {
+            throw new Refused(refusal.errorCode(), refusal.message());
+        });
+        return admission
+                .inOrder(() ->
+                        CompletableFuture.completedFuture(admission.admit(mirror, Map.of(), request.configs(), true)))
+                .thenCompose(admitted -> inspections
+                        .plan(mirror, admitted.config(), start)
+                        .thenApply(plan -> withWarnings(plan, admitted.warnings())));
+    }
+
+    private static PlanClusterMirrorResponse withWarnings(PlanClusterMirrorResponse plan, List<String> warnings) {
+        List<MirrorFinding> findings = new ArrayList<>(plan.findings());
+        warnings.forEach(warning -> findings.add(new MirrorFinding(Severity.WARNING, "MIRROR_CONFIG", null, warning)));
+        return new PlanClusterMirrorResponse(
+                plan.errorCode(),
+                plan.errorMessage(),
+                plan.sourceClusterId(),
+                plan.sourceBrokers(),
+                plan.replicationFactor(),
+                plan.startPosition(),
+                plan.topics(),
+                findings);
+    }
+
+    private CompletionStage<CheckClusterMirrorResponse> check(MirrorTopicsRequest request) {
+        List<String> options = request.options();
+        if (options.size() != 1 || !options.get(0).matches(MirrorTopicsRequest.MAX_LAG_OPTION + "\\d{1,15}")) {
+            throw new Refused(
+                    Errors.INVALID_REQUEST.code(),
+                    "A check needs exactly the option " + MirrorTopicsRequest.MAX_LAG_OPTION + "N.");
+        }
+        long maxLagMs = Long.parseLong(options.get(0).substring(MirrorTopicsRequest.MAX_LAG_OPTION.length()));
+        StopRequest topics = selection(request);
+        return inspections.check(request.mirror(), topics, maxLagMs).thenApply(checked -> {
+            List<MirrorFinding> findings = new ArrayList<>(checked.findings());
+            if (!cluster.quorum().problem().isEmpty()) {
+                findings.add(new MirrorFinding(
+                        Severity.ERROR, "REPLICAS", null, cluster.quorum().problem()));
+            }
+            findings.addAll(FailoverReplicas.check(
+                    cluster.image(), request.mirror(), TopicSelector.of(topics.topics(), topics.exclude())::matches));
+            return new CheckClusterMirrorResponse(
+                    (short) 0, null, checked.topics(), checked.partitions(), checked.lagMs(), findings);
+        });
+    }
+
+    private CompletionStage<VerifyMirrorTopicsResponse> verify(MirrorTopicsRequest request) {
+        MirrorHandler.permits(PrivateApi.VERIFY_MIRROR_TOPICS, request.options(), Set.of());
+        return inspections.verify(request.mirror(), selection(request));
+    }
+
+    private static StopRequest selection(MirrorTopicsRequest request) {
+        return new StopRequest(
+                request.topics().isEmpty() ? List.of(TopicSelector.ALL) : request.topics(),
+                request.exclude(),
+                Set.of(),
+                Drain.WAIT_MS);
+    }
+}

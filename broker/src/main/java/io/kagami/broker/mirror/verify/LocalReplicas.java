@@ -1,0 +1,133 @@
+package io.kagami.broker.mirror.verify;
+
+import io.kagami.broker.mirror.verify.ReplicaLogs.Batches;
+import io.kagami.broker.mirror.verify.ReplicaLogs.Digest;
+import io.kagami.broker.partition.Partition;
+import io.kagami.broker.partition.Partitions;
+import io.kagami.log.LogSlice;
+import io.kagami.log.LogView;
+import io.kagami.log.StorageFault;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.zip.CRC32;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Reads this broker's replicas for a verification. Thread-safe. */
+final class LocalReplicas implements ReplicaLogs {
+    private final Partitions partitions;
+    private final Executor loop;
+
+    /** Batches in a pooled buffer. */
+    record Lease(Batches batches, ByteBuf buffer) implements AutoCloseable {
+        Digest digest() {
+            CRC32 crc = new CRC32();
+            crc.update(batches.bytes().duplicate());
+            // A read without batches has no digest that another could match, because its end offset matters.
+            return new Digest(
+                    batches.startOffset(),
+                    batches.bytes().hasRemaining() ? batches.bytes().remaining() : -1,
+                    crc.getValue());
+        }
+
+        @Override
+        public void close() {
+            buffer.release();
+        }
+    }
+
+    LocalReplicas(Partitions partitions, Executor loop) {
+        this.partitions = partitions;
+        this.loop = loop;
+    }
+
+    @Override
+    public CompletionStage<Digest> digest(Range range) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try (Lease lease = lease(range)) {
+                        return lease.digest();
+                    }
+                },
+                loop);
+    }
+
+    @Override
+    public CompletionStage<Batches> read(Range range) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try (Lease lease = lease(range)) {
+                        Batches read = lease.batches();
+                        return new Batches(
+                                read.startOffset(),
+                                read.endOffset(),
+                                ByteBuffer.wrap(ByteBufUtil.getBytes(lease.buffer())),
+                                read.fault());
+                    }
+                },
+                loop);
+    }
+
+    /**
+     * Blocks while the disk reads.
+     *
+     * @throws Refused if the replica is absent, offline or being truncated
+     */
+    Lease lease(Range range) {
+        Partition replica = partitions
+                .replica(range.topic(), range.partition())
+                .filter(found -> found.topicId().equals(range.topicId()))
+                .orElseThrow(() -> unavailable("the broker does not have the replica yet"));
+        if (!replica.readable() || !replica.settled()) {
+            throw unavailable(replica.readable() ? "the replica is being truncated" : "the replica's log is offline");
+        }
+        LogView view = replica.view();
+        long from = Math.max(range.from(), view.startOffset());
+        try {
+            Optional<LogSlice> found = from < Math.min(range.to(), view.endOffset())
+                    ? view.read(from, range.to(), range.bytes(), true)
+                    : Optional.empty();
+            ByteBuf buffer = found.isPresent() ? copy(found.get()) : Unpooled.EMPTY_BUFFER;
+            return new Lease(new Batches(from, view.endOffset(), buffer.nioBuffer(), null), buffer);
+        } catch (StorageFault | IOException e) {
+            return new Lease(
+                    new Batches(from, view.endOffset(), ByteBuffer.allocate(0), Texts.reason(e)),
+                    Unpooled.EMPTY_BUFFER);
+        } catch (IllegalArgumentException e) {
+            throw unavailable("the log has changed during the read: " + e.getMessage());
+        }
+    }
+
+    private static ByteBuf copy(LogSlice slice) throws IOException {
+        try (slice) {
+            ByteBuf buffer = ByteBufAllocator.DEFAULT.directBuffer(slice.sizeInBytes(), slice.sizeInBytes());
+            try {
+                while (buffer.isWritable()) {
+                    if (buffer.writeBytes(
+                                    slice.channel(), slice.position() + buffer.writerIndex(), buffer.writableBytes())
+                            < 0) {
+                        throw new EOFException(
+                                "the segment ends " + buffer.writableBytes() + " bytes before its batches do");
+                    }
+                }
+                return buffer.retain();
+            } finally {
+                buffer.release();
+            }
+        }
+    }
+
+    private static Refused unavailable(String reason) {
+        return new Refused(Errors.REPLICA_NOT_AVAILABLE.code(), reason);
+    }
+}

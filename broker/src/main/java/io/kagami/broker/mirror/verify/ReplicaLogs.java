@@ -1,0 +1,25 @@
+package io.kagami.broker.mirror.verify;
+
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.Uuid;
+
+/** The replicas on one broker, as a partition's leader reads them for a verification. */
+interface ReplicaLogs {
+    /** Both calls read the first batches of [from, to), at most {@code bytes} unless the first is larger. */
+    record Range(String topic, Uuid topicId, int partition, long from, long to, int bytes) {}
+
+    /** Identifies the bytes of one read. Batches carry a CRC32C of their own, so this is a CRC32. */
+    record Digest(long startOffset, int bytes, long crc) {}
+
+    /**
+     * @param startOffset the replica's log start offset, if that is above the requested offset; else the requested offset
+     * @param endOffset the replica's log end offset
+     * @param fault why the log cannot be read at the offset, or null
+     */
+    record Batches(long startOffset, long endOffset, ByteBuffer bytes, String fault) {}
+
+    CompletionStage<Digest> digest(Range range);
+
+    CompletionStage<Batches> read(Range range);
+}

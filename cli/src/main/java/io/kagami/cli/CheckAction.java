@@ -1,0 +1,79 @@
+package io.kagami.cli;
+
+import io.kagami.cli.view.FindingLines;
+import io.kagami.cli.view.Json;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.PrivateApi;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Option;
+
+/** {@code kagami mirrors --check}: whether a mirror is ready for a failover. */
+final class CheckAction {
+    private static final long MAX_LAG_DEFAULT_S = 30;
+    private static final long MAX_LAG_LIMIT_S = 1_000_000_000;
+
+    @Option(
+            names = "--max-lag",
+            paramLabel = "SECONDS",
+            description = "With --check: the lag that a failover may lose (default: " + MAX_LAG_DEFAULT_S + ").")
+    private Long maxLagSeconds;
+
+    /** What is wrong with the options. */
+    Optional<String> usageError(boolean checking) {
+        if (maxLagSeconds != null && !checking) {
+            return Optional.of("--max-lag requires --check");
+        }
+        return maxLag() >= 0 && maxLag() <= MAX_LAG_LIMIT_S
+                ? Optional.empty()
+                : Optional.of("--max-lag must be 0 to " + MAX_LAG_LIMIT_S + " seconds");
+    }
+
+    private long maxLag() {
+        return maxLagSeconds == null ? MAX_LAG_DEFAULT_S : maxLagSeconds;
+    }
+
+    /** Returns the exit code. */
+    int run(Wire wire, Screen screen, MirrorTopicsRequest request, boolean json) {
+        long maxLagMs = maxLag() * 1000;
+        CheckClusterMirrorResponse checked = wire.mirrors(
+                PrivateApi.CHECK_CLUSTER_MIRROR,
+                new MirrorTopicsRequest(
+                        request.mirror(),
+                        request.topics(),
+                        request.exclude(),
+                        List.of(MirrorTopicsRequest.MAX_LAG_OPTION + maxLagMs)),
+                CheckClusterMirrorResponse.class);
+        wire.check(checked.errorCode(), checked.errorMessage(), "Cannot check mirror " + request.mirror());
+        boolean ready = checked.findings().stream().allMatch(finding -> finding.severity() == Severity.WARNING);
+        List<String> lines = new ArrayList<>();
+        if (json) {
+            Map<String, Object> map = new LinkedHashMap<>();
+            map.put("mirror", request.mirror());
+            map.put("ready", ready);
+            map.put("topics", checked.topics());
+            map.put("partitions", checked.partitions());
+            map.put("lagMs", Json.known(checked.lagMs()));
+            map.put("maxLagMs", maxLagMs);
+            map.put("findings", FindingLines.json(checked.findings()));
+            lines.add(Json.write(map));
+        } else {
+            lines.add("Mirror " + request.mirror() + (ready ? " is ready" : " is NOT ready") + " for failover: "
+                    + Numbers.of(checked.topics(), "topic") + ", " + Numbers.of(checked.partitions(), "partition")
+                    + ", lag " + (checked.lagMs() < 0 ? "unknown" : Numbers.seconds(checked.lagMs())) + " (--max-lag "
+                    + maxLag() + ").");
+            lines.addAll(FindingLines.section("Reasons", checked.findings(), Severity.ERROR));
+            lines.addAll(FindingLines.section("Warnings", checked.findings(), Severity.WARNING));
+        }
+        lines.forEach(screen.out()::println);
+        return ready ? Shell.DONE : Shell.FAILED;
+    }
+}

@@ -1,0 +1,82 @@
+package io.kagami.cli;
+
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.Severity;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+
+/**
+ * Compares what a start would copy with the destination's free disk space.
+ *
+ * @param bytes of one replica of the new topics, or -1 if unknown
+ * @param freeBytes by broker; empty if unknown
+ * @param upperBound whether the start position leaves out part of the bytes
+ */
+record DiskForecast(long bytes, int replicationFactor, Map<Integer, Long> freeBytes, boolean upperBound) {
+    /** Asks each destination broker; why one is missing is added to {@code findings}. */
+    static Map<Integer, Long> freeBytes(Wire wire, List<MirrorFinding> findings) {
+        Map<Integer, Long> free = new TreeMap<>();
+        try {
+            for (int broker : wire.metadata(List.of()).nodes().keySet()) {
+                DescribeLogDirsResponseData response =
+                        wire.read(wire.client().send(broker, new DescribeLogDirsRequestData()), reply ->
+                                (DescribeLogDirsResponseData) reply.body());
+                wire.check(
+                        response.errorCode(),
+                        "DESCRIBE on the cluster is needed",
+                        "Cannot describe the log directories");
+                // Directories of the same total size are taken to share a file system.
+                Map<Long, Long> byDisk = new HashMap<>();
+                response.results().stream()
+                        .filter(directory -> directory.usableBytes() >= 0)
+                        .forEach(directory -> byDisk.put(directory.totalBytes(), directory.usableBytes()));
+                free.put(
+                        broker,
+                        byDisk.values().stream().mapToLong(Long::longValue).sum());
+            }
+        } catch (Refused e) {
+            findings.add(new MirrorFinding(
+                    Severity.UNKNOWN, "DISK", null, "the destination's free disk space is unknown: " + e.getMessage()));
+            return Map.of();
+        }
+        return free;
+    }
+
+    /** Assumes that the replicas are spread evenly. */
+    long bytesPerBroker() {
+        return bytes < 0 || freeBytes.isEmpty()
+                ? -1
+                : bytes * Math.min(replicationFactor, freeBytes.size()) / freeBytes.size();
+    }
+
+    long leastFreeBytes() {
+        return freeBytes.values().stream().mapToLong(Long::longValue).min().orElse(-1);
+    }
+
+    List<MirrorFinding> findings() {
+        return freeBytes.entrySet().stream()
+                .filter(broker -> broker.getValue() < bytesPerBroker())
+                .map(broker -> new MirrorFinding(
+                        upperBound ? Severity.WARNING : Severity.ERROR,
+                        "DISK",
+                        null,
+                        "broker " + broker.getKey() + " has " + Numbers.bytes(broker.getValue())
+                                + " free and would receive " + (upperBound ? "up to " : "about ")
+                                + Numbers.bytes(bytesPerBroker())
+                                + "; add disk space, mirror fewer topics, or set a later start position"))
+                .toList();
+    }
+
+    String summary() {
+        return "To copy: " + (upperBound ? "at most " : "") + Numbers.bytes(bytes) + ", with replication factor "
+                + replicationFactor + " about " + Numbers.bytes(bytesPerBroker())
+                + " per broker. Least free disk space: " + Numbers.bytes(leastFreeBytes()) + ".";
+    }
+}

@@ -1,0 +1,124 @@
+package io.kagami.cli;
+
+import io.kagami.cli.view.FindingLines;
+import io.kagami.cli.view.Json;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.Table;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.PlannedTopic;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.PrivateApi;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+
+/** {@code kagami mirrors --plan}: what a start would do, and what would keep it from working. */
+record PlanAction(Wire wire, Screen screen, boolean json) {
+    /** The server may wait for the mirror's coordinator and for every source broker. */
+    static final Duration REQUEST_TIME = Duration.ofSeconds(150);
+
+    /** Returns the exit code. */
+    int run(PlanClusterMirrorRequest request) {
+        String mirror = request.start().mirror();
+        PlanClusterMirrorResponse plan =
+                wire.mirrors(PrivateApi.PLAN_CLUSTER_MIRROR, request, PlanClusterMirrorResponse.class);
+        wire.check(plan.errorCode(), plan.errorMessage() + advice(plan.errorCode()), "Cannot plan mirror " + mirror);
+        List<MirrorFinding> findings = new ArrayList<>(plan.findings());
+        LongSummaryStatistics sizes = plan.topics().stream()
+                .filter(topic -> topic.action().equals("CREATE"))
+                .mapToLong(PlannedTopic::bytes)
+                .summaryStatistics();
+        boolean reached = plan.sourceClusterId() != null;
+        DiskForecast disk = new DiskForecast(
+                !reached || sizes.getMin() < 0 ? -1 : sizes.getSum(),
+                plan.replicationFactor(),
+                reached ? DiskForecast.freeBytes(wire, findings) : Map.of(),
+                !plan.startPosition().equals("earliest"));
+        findings.addAll(disk.findings());
+        long problems = findings.stream()
+                .filter(finding -> finding.severity() == Severity.ERROR)
+                .count();
+        (json
+                        ? List.of(Json.write(json(mirror, plan, disk, findings, problems == 0)))
+                        : lines(plan, disk, findings, problems))
+                .forEach(screen.out()::println);
+        return problems == 0 ? Shell.DONE : Shell.FAILED;
+    }
+
+    private static String advice(short errorCode) {
+        if (errorCode == MirrorError.UNKNOWN_CLUSTER_MIRROR.code()) {
+            return " To plan a new mirror, add --source or --mirror-config.";
+        }
+        return errorCode == MirrorError.CLUSTER_MIRROR_ALREADY_EXISTS.code()
+                ? " To plan with its stored configs, leave out --source and --mirror-config."
+                : "";
+    }
+
+    private static List<String> lines(
+            PlanClusterMirrorResponse plan, DiskForecast disk, List<MirrorFinding> findings, long problems) {
+        List<String> lines = new ArrayList<>();
+        if (plan.sourceClusterId() != null) {
+            lines.add("Source: cluster " + Printable.of(plan.sourceClusterId()) + " with "
+                    + Numbers.of(plan.sourceBrokers(), "broker") + ". Start position: " + plan.startPosition() + ".");
+            Table table = new Table("TOPIC", "ACTION", "PARTITIONS", "SIZE", "RULE");
+            plan.topics()
+                    .forEach(topic -> table.row(
+                            topic.topic(),
+                            topic.action(),
+                            topic.partitions(),
+                            topic.action().equals("CREATE") ? Numbers.bytes(topic.bytes()) : "-",
+                            topic.detail()));
+            lines.add("");
+            lines.addAll(table.lines());
+            lines.addAll(List.of("", disk.summary()));
+        }
+        lines.addAll(FindingLines.section("Problems", findings, Severity.ERROR));
+        lines.addAll(FindingLines.section("Not checked", findings, Severity.UNKNOWN));
+        lines.addAll(FindingLines.section("Warnings", findings, Severity.WARNING));
+        lines.addAll(List.of(
+                "",
+                (problems == 0
+                                ? "No problems found."
+                                : Numbers.of(problems, "problem") + " would keep the mirror from working.")
+                        + " Nothing was changed."));
+        return lines;
+    }
+
+    private static Map<String, Object> json(
+            String mirror,
+            PlanClusterMirrorResponse plan,
+            DiskForecast disk,
+            List<MirrorFinding> findings,
+            boolean ok) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("mirror", mirror);
+        map.put("ok", ok);
+        map.put("sourceClusterId", plan.sourceClusterId());
+        map.put("startPosition", plan.startPosition());
+        map.put("bytes", Json.known(disk.bytes()));
+        map.put("bytesPerBroker", Json.known(disk.bytesPerBroker()));
+        map.put("leastFreeBytes", Json.known(disk.leastFreeBytes()));
+        map.put("topics", plan.topics().stream().map(PlanAction::json).toList());
+        map.put("findings", FindingLines.json(findings));
+        return map;
+    }
+
+    private static Map<String, Object> json(PlannedTopic topic) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("topic", topic.topic());
+        map.put("action", topic.action());
+        map.put("partitions", topic.partitions());
+        map.put("bytes", Json.known(topic.bytes()));
+        map.put("rule", topic.detail());
+        return map;
+    }
+}

@@ -1,0 +1,128 @@
+package io.kagami.cli.verify;
+
+import io.kagami.protocol.MirrorMessages.ReplicaFinding;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
+import io.kagami.protocol.MirrorMessages.VerifyRange;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/** How far one partition has been compared, and what was found. It does no I/O. */
+final class PartitionProgress {
+    private final VerifyRange range;
+    private final VerifyScope scope;
+    private final long from;
+    private final long to;
+    private final List<ReplicaFinding> replicas = new ArrayList<>();
+    private long next;
+    private long deletedOffsets;
+    private long bytes;
+    private long compactedBatches;
+    private boolean anyReplicaLeft = true;
+    private String failure;
+
+    PartitionProgress(VerifyRange range, VerifyScope scope) {
+        this.range = range;
+        this.scope = scope;
+        this.from = Math.max(range.startOffset(), scope.fromOffset());
+        this.to = Math.max(from, Math.min(Math.min(range.endOffset(), range.sourceEndOffset()), scope.toOffset()));
+        this.next = from;
+    }
+
+    VerifyRange range() {
+        return range;
+    }
+
+    String name() {
+        return range.topic() + "-" + range.partition();
+    }
+
+    boolean isDone() {
+        return next >= to || !anyReplicaLeft || failure != null;
+    }
+
+    VerifyMirrorRecordsRequest request(int maxBytes) {
+        return new VerifyMirrorRecordsRequest(
+                scope.mirror(),
+                range.topic(),
+                range.partition(),
+                next,
+                to,
+                maxBytes,
+                replicas.stream().map(ReplicaFinding::broker).toList());
+    }
+
+    /** Returns whether the comparison has advanced. */
+    boolean accept(VerifyMirrorRecordsResponse response) {
+        boolean advanced = response.nextOffset() > next || !response.findings().isEmpty();
+        deletedOffsets += response.firstOffset() - next;
+        next = response.nextOffset();
+        bytes += response.bytes();
+        compactedBatches += response.compactedBatches();
+        replicas.addAll(response.findings());
+        anyReplicaLeft = response.equalReplicas() > 0;
+        return advanced;
+    }
+
+    void giveUp(String reason) {
+        failure = reason;
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    long comparedOffsets() {
+        return next - from - deletedOffsets;
+    }
+
+    /** The size of the selected offsets, estimated from the log's average. */
+    double estimatedBytes() {
+        return to == from ? 0 : (double) range.sizeBytes() * (to - from) / (range.endOffset() - range.startOffset());
+    }
+
+    double fractionDone() {
+        return isDone() ? 1 : (double) (next - from) / (to - from);
+    }
+
+    long deletedOffsets() {
+        return deletedOffsets;
+    }
+
+    long compactedBatches() {
+        return compactedBatches;
+    }
+
+    /** Selected offsets that the source has below the destination's log start. */
+    long offsetsBeforeStart() {
+        return range.sourceStartOffset() < 0 ? 0 : selected(range.sourceStartOffset(), range.startOffset());
+    }
+
+    /** Selected offsets that the source has above the mirrored ones. */
+    long unmirroredOffsets() {
+        return selected(range.endOffset(), range.sourceEndOffset());
+    }
+
+    private long selected(long start, long end) {
+        return Math.max(0, Math.min(end, scope.toOffset()) - Math.max(start, scope.fromOffset()));
+    }
+
+    /** The first difference of each replica, lowest offset first. A broker of -1 stands for all replicas. */
+    List<ReplicaFinding> findings() {
+        List<ReplicaFinding> findings = new ArrayList<>(replicas);
+        if (failure != null) {
+            findings.add(new ReplicaFinding(-1, false, next, failure));
+        }
+        if (selected(range.sourceEndOffset(), range.endOffset()) > 0) {
+            findings.add(new ReplicaFinding(
+                    -1,
+                    true,
+                    Math.max(range.sourceEndOffset(), scope.fromOffset()),
+                    "the source's log ends at " + range.sourceEndOffset() + ", but the destination has mirrored up to "
+                            + range.endOffset()));
+        }
+        findings.sort(Comparator.comparingLong(ReplicaFinding::offset));
+        return findings;
+    }
+}

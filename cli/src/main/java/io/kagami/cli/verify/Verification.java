@@ -1,0 +1,256 @@
+package io.kagami.cli.verify;
+
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
+import io.kagami.protocol.MirrorMessages.VerifyRange;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.PrivateMessage;
+import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import io.kagami.protocol.client.Reply;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Runs one verification: asks the partition leaders to compare chunk after chunk, a few at a time, within the rate limit. Blocks; for one thread. */
+public final class Verification {
+    /** The server may wait for the mirror's coordinator and for a round of each sync. */
+    public static final Duration REQUEST_TIME = Duration.ofSeconds(150);
+
+    private static final int IN_FLIGHT_MAX = 4;
+    private static final int CHUNK_BYTES_MAX = 4 << 20;
+    private static final int CHUNK_BYTES_MIN = 16 << 10;
+    private static final long RETRY_MS = 500;
+    private static final long TICK_MS = 100;
+
+    /** Covers a leader election on either cluster. */
+    private static final long PARTITION_PATIENCE_MS = 20_000;
+
+    /** Ends a verification in which no partition advances, as when the source hangs. */
+    private static final long PATIENCE_MS = 90_000;
+
+    private final Wire wire;
+    private final VerifyScope scope;
+    private final Consumer<Progress> onProgress;
+    private final long startNanos = System.nanoTime();
+    private final Deque<PartitionProgress> ready = new ArrayDeque<>();
+    private final Queue<Delayed> delayed = new PriorityQueue<>(Comparator.comparingLong(Delayed::untilMs));
+    private final BlockingQueue<Outcome> outcomes = new LinkedBlockingQueue<>();
+    private final Map<PartitionProgress, Long> failingSinceMs = new HashMap<>();
+    private List<PartitionProgress> partitions = List.of();
+    private ClusterMetadata metadata;
+    private long metadataAtMs;
+    private int chunkBytes;
+    private int inFlight;
+    private long bytes;
+    private long advancedAtMs;
+    private long shownAtMs;
+    private String lastFailure = "the source's quota lets no data through";
+
+    /** When the rate limit admits the next request. */
+    private double admitAtMs;
+
+    /** @param fraction 0 to 1 */
+    public record Progress(double fraction, long bytes, long elapsedMs) {}
+
+    private record Delayed(PartitionProgress partition, long untilMs) {}
+
+    private record Outcome(PartitionProgress partition, int requestedBytes, VerifyMirrorRecordsResponse response) {}
+
+    public Verification(Wire wire, VerifyScope scope, Consumer<Progress> onProgress) {
+        this.wire = wire;
+        this.scope = scope;
+        this.onProgress = onProgress;
+        this.chunkBytes = scope.bytesPerSecond() == 0
+                ? CHUNK_BYTES_MAX
+                : (int) Math.max(CHUNK_BYTES_MIN, Math.min(CHUNK_BYTES_MAX, scope.bytesPerSecond() / IN_FLIGHT_MAX));
+    }
+
+    public VerifyReport run() {
+        VerifyMirrorTopicsResponse topics = wire.mirrors(
+                PrivateApi.VERIFY_MIRROR_TOPICS,
+                new MirrorTopicsRequest(scope.mirror(), scope.topics(), scope.exclude(), List.of()),
+                VerifyMirrorTopicsResponse.class);
+        wire.check(topics.errorCode(), topics.errorMessage(), "Cannot verify mirror " + scope.mirror());
+        partitions = topics.ranges().stream()
+                .filter(range ->
+                        scope.partitions().isEmpty() || scope.partitions().contains(range.partition()))
+                .map(range -> new PartitionProgress(range, scope))
+                .toList();
+        partitions.stream().filter(partition -> !partition.isDone()).forEach(ready::add);
+        metadata = wire.metadata(topicNames());
+        advancedAtMs = nowMs();
+        while (inFlight > 0 || !ready.isEmpty() || !delayed.isEmpty()) {
+            if (nowMs() - advancedAtMs > PATIENCE_MS && inFlight == 0) {
+                partitions.stream()
+                        .filter(partition -> !partition.isDone())
+                        .forEach(partition -> partition.giveUp(lastFailure));
+                break;
+            }
+            sendDue();
+            awaitOutcome();
+            show();
+        }
+        return new VerifyReport(scope, partitions, topics.findings(), nowMs());
+    }
+
+    private List<String> topicNames() {
+        return partitions.stream()
+                .map(partition -> partition.range().topic())
+                .distinct()
+                .toList();
+    }
+
+    private void sendDue() {
+        while (!delayed.isEmpty() && delayed.peek().untilMs() <= nowMs()) {
+            ready.add(delayed.remove().partition());
+        }
+        while (inFlight < IN_FLIGHT_MAX
+                && !ready.isEmpty()
+                && admitAtMs <= nowMs()
+                && nowMs() - advancedAtMs <= PATIENCE_MS) {
+            send(ready.remove());
+        }
+    }
+
+    private void send(PartitionProgress partition) {
+        int leader = leader(partition.range());
+        int requested = chunkBytes;
+        inFlight++;
+        admitAtMs = Math.max(admitAtMs, (double) nowMs() - TICK_MS) + costMs(requested);
+        if (leader < 0) {
+            outcomes.add(new Outcome(
+                    partition,
+                    requested,
+                    VerifyMirrorRecordsResponse.failed(
+                            Errors.LEADER_NOT_AVAILABLE.code(), "the destination partition has no leader")));
+            return;
+        }
+        wire.client()
+                .send(leader, PrivateMessages.request(PrivateApi.VERIFY_MIRROR_RECORDS, partition.request(requested)))
+                .thenApply(Verification::body)
+                .exceptionally(failure -> VerifyMirrorRecordsResponse.failed(
+                        Errors.NETWORK_EXCEPTION.code(),
+                        "broker " + leader + " did not respond: " + Causes.rootMessage(failure)))
+                .thenAccept(response -> outcomes.add(new Outcome(partition, requested, response)));
+    }
+
+    private static VerifyMirrorRecordsResponse body(Reply reply) {
+        try (reply) {
+            return (VerifyMirrorRecordsResponse) ((PrivateMessage) reply.body()).body();
+        }
+    }
+
+    private int leader(VerifyRange range) {
+        ClusterMetadata.Topic topic = metadata.topics().get(range.topic());
+        return topic == null
+                ? -1
+                : topic.partitions().stream()
+                        .filter(info -> info.partition() == range.partition())
+                        .mapToInt(PartitionInfo::leader)
+                        .findFirst()
+                        .orElse(-1);
+    }
+
+    private double costMs(long size) {
+        return scope.bytesPerSecond() == 0 ? 0 : 1000.0 * size / scope.bytesPerSecond();
+    }
+
+    private void awaitOutcome() {
+        Outcome outcome;
+        try {
+            outcome = outcomes.poll(TICK_MS, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new Refused("The verification was interrupted after " + Numbers.bytes(bytes) + ".", e);
+        }
+        if (outcome == null) {
+            // Waiting for the rate limit is not a stall.
+            advancedAtMs = Math.max(advancedAtMs, (long) admitAtMs - PATIENCE_MS / 2);
+            return;
+        }
+        inFlight--;
+        VerifyMirrorRecordsResponse response = outcome.response();
+        admitAtMs += costMs(response.bytes() - outcome.requestedBytes());
+        if (response.errorCode() != 0) {
+            onFailure(outcome.partition(), response);
+        } else {
+            onResponse(outcome.partition(), response);
+        }
+    }
+
+    private void onResponse(PartitionProgress partition, VerifyMirrorRecordsResponse response) {
+        bytes += response.bytes();
+        failingSinceMs.remove(partition);
+        boolean advanced = partition.accept(response);
+        if (advanced) {
+            advancedAtMs = nowMs();
+        }
+        if (partition.isDone()) {
+            return;
+        }
+        if (advanced) {
+            ready.addFirst(partition);
+        } else {
+            // A quota delays in proportion to the excess, and the mirror shares it.
+            chunkBytes = Math.max(CHUNK_BYTES_MIN, chunkBytes / 2);
+            delayed.add(new Delayed(partition, nowMs() + Math.max(response.throttleMs(), TICK_MS)));
+        }
+    }
+
+    private void onFailure(PartitionProgress partition, VerifyMirrorRecordsResponse response) {
+        lastFailure = Wire.sentence(response.errorCode(), response.errorMessage());
+        if (nowMs() - failingSinceMs.computeIfAbsent(partition, key -> nowMs()) > PARTITION_PATIENCE_MS) {
+            partition.giveUp(lastFailure);
+            return;
+        }
+        delayed.add(new Delayed(partition, nowMs() + RETRY_MS));
+        if (nowMs() - metadataAtMs > RETRY_MS) {
+            refreshMetadata();
+        }
+    }
+
+    /** A destination that does not respond is retried like any other failure, so that the results so far are still reported. */
+    private void refreshMetadata() {
+        try {
+            metadata = wire.metadata(topicNames());
+        } catch (Refused e) {
+            lastFailure = e.getMessage();
+        }
+        metadataAtMs = nowMs();
+    }
+
+    private void show() {
+        if (nowMs() - shownAtMs >= TICK_MS) {
+            shownAtMs = nowMs();
+            double total = partitions.stream()
+                    .mapToDouble(PartitionProgress::estimatedBytes)
+                    .sum();
+            double done = partitions.stream()
+                    .mapToDouble(partition -> partition.estimatedBytes() * partition.fractionDone())
+                    .sum();
+            onProgress.accept(new Progress(total == 0 ? 0 : done / total, bytes, nowMs()));
+        }
+    }
+
+    private long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+    }
+}

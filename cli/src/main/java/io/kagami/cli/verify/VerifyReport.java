@@ -1,0 +1,176 @@
+package io.kagami.cli.verify;
+
+import io.kagami.cli.view.FindingLines;
+import io.kagami.cli.view.Json;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.Table;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.ReplicaFinding;
+import io.kagami.protocol.MirrorMessages.Severity;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+
+/** The result of a verification, as text and as JSON. */
+public final class VerifyReport {
+    private static final String RECORDS = "RECORDS";
+    private static final int NAMED_MAX = 5;
+
+    private final VerifyScope scope;
+    private final List<PartitionProgress> partitions;
+    private final List<MirrorFinding> findings = new ArrayList<>();
+    private final long elapsedMs;
+
+    VerifyReport(VerifyScope scope, List<PartitionProgress> partitions, List<MirrorFinding> others, long elapsedMs) {
+        this.scope = scope;
+        this.partitions = partitions;
+        this.elapsedMs = elapsedMs;
+        partitions.forEach(partition -> partition.findings().forEach(found -> findings.add(finding(partition, found))));
+        findings.addAll(others);
+        boolean restricted =
+                !scope.partitions().isEmpty() || scope.fromOffset() > 0 || scope.toOffset() < Long.MAX_VALUE;
+        if (restricted
+                && findings(Severity.ERROR).isEmpty()
+                && partitions.stream().allMatch(partition -> partition.comparedOffsets() == 0)) {
+            findings.add(new MirrorFinding(
+                    Severity.UNKNOWN,
+                    "NO_MATCH",
+                    null,
+                    "no mirrored record lies in the selected partitions and offsets"));
+        }
+        note(
+                "LAG",
+                PartitionProgress::unmirroredOffsets,
+                "source offsets were not mirrored when the verification began");
+        note(
+                "LOG_START",
+                PartitionProgress::offsetsBeforeStart,
+                "source offsets are below the destination's log start offset");
+        note("LOG_START", PartitionProgress::deletedOffsets, "destination offsets were already deleted on one side");
+        note(
+                "COMPACTION",
+                PartitionProgress::compactedBatches,
+                "batches are compacted differently, so only the records that both sides have were compared");
+    }
+
+    private static MirrorFinding finding(PartitionProgress partition, ReplicaFinding found) {
+        String where = "partition " + partition.range().partition()
+                + (found.broker() < 0 ? "" : " on broker " + found.broker());
+        return new MirrorFinding(
+                found.differs() ? Severity.ERROR : Severity.UNKNOWN,
+                RECORDS,
+                partition.range().topic(),
+                where + (found.differs() ? " first differs at offset " : " from offset ") + found.offset() + ": "
+                        + found.text());
+    }
+
+    private void note(String kind, ToLongFunction<PartitionProgress> count, String text) {
+        List<String> names = partitions.stream()
+                .filter(partition -> count.applyAsLong(partition) > 0)
+                .map(PartitionProgress::name)
+                .toList();
+        if (!names.isEmpty()) {
+            String named = String.join(", ", names.subList(0, Math.min(NAMED_MAX, names.size())))
+                    + (names.size() > NAMED_MAX ? " and " + (names.size() - NAMED_MAX) + " more" : "");
+            findings.add(new MirrorFinding(
+                    Severity.WARNING,
+                    kind,
+                    null,
+                    named + ": "
+                            + Numbers.count(partitions.stream().mapToLong(count).sum()) + " " + text));
+        }
+    }
+
+    public List<MirrorFinding> findings() {
+        return List.copyOf(findings);
+    }
+
+    private List<MirrorFinding> findings(Severity severity) {
+        return findings.stream()
+                .filter(finding -> finding.severity() == severity)
+                .toList();
+    }
+
+    /** Whether nothing differs, and nothing failed to be compared. */
+    public boolean isEqual() {
+        return findings.stream().allMatch(finding -> finding.severity() == Severity.WARNING);
+    }
+
+    private long bytes() {
+        return partitions.stream().mapToLong(PartitionProgress::bytes).sum();
+    }
+
+    /** The records of each topic. */
+    public Table table() {
+        Table table = new Table("TOPIC", "PARTITIONS", "OFFSETS", "BYTES", "IDENTICAL");
+        partitions.stream()
+                .collect(Collectors.groupingBy(
+                        partition -> partition.range().topic(), TreeMap::new, Collectors.toList()))
+                .forEach((topic, ofTopic) -> table.row(
+                        topic,
+                        ofTopic.size(),
+                        Numbers.count(ofTopic.stream()
+                                .mapToLong(PartitionProgress::comparedOffsets)
+                                .sum()),
+                        Numbers.count(ofTopic.stream()
+                                .mapToLong(PartitionProgress::bytes)
+                                .sum()),
+                        verdict(ofTopic.stream()
+                                .flatMap(partition -> partition.findings().stream())
+                                .toList())));
+        return table;
+    }
+
+    private static String verdict(List<ReplicaFinding> found) {
+        return found.isEmpty() ? "yes" : found.stream().anyMatch(ReplicaFinding::differs) ? "NO" : Numbers.UNKNOWN;
+    }
+
+    public String summary() {
+        String compared = Numbers.bytes(bytes()) + " in " + Numbers.of(partitions.size(), "partition") + " compared in "
+                + Numbers.seconds(elapsedMs) + ".";
+        int differences = findings(Severity.ERROR).size();
+        if (differences > 0) {
+            return Numbers.of(differences, "difference") + " found. " + compared;
+        }
+        return (isEqual() ? "No differences. " : "The verification is incomplete. ") + compared;
+    }
+
+    public Map<String, Object> json() {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("mirror", scope.mirror());
+        map.put("ok", isEqual());
+        map.put("bytes", bytes());
+        map.put("elapsedMs", elapsedMs);
+        map.put("partitions", partitions.stream().map(VerifyReport::json).toList());
+        map.put("findings", FindingLines.json(findings));
+        return map;
+    }
+
+    private static Map<String, Object> json(PartitionProgress partition) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("topic", partition.range().topic());
+        map.put("partition", partition.range().partition());
+        map.put("offsets", partition.comparedOffsets());
+        map.put("bytes", partition.bytes());
+        map.put("complete", partition.findings().isEmpty());
+        map.put(
+                "differences",
+                partition.findings().stream()
+                        .filter(ReplicaFinding::differs)
+                        .map(VerifyReport::json)
+                        .toList());
+        return map;
+    }
+
+    private static Map<String, Object> json(ReplicaFinding difference) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("broker", Json.known(difference.broker()));
+        map.put("offset", difference.offset());
+        map.put("reason", difference.text());
+        return map;
+    }
+}

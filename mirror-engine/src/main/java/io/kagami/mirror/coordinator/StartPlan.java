@@ -1,0 +1,346 @@
+package io.kagami.mirror.coordinator;
+
+import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.EffectiveConfigs;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceConfigs;
+import io.kagami.mirror.source.SourceSecurity;
+import io.kagami.mirror.source.SourceSizes;
+import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.PlannedTopic;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.client.ClusterMetadata;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.protocol.Errors;
+
+/** One plan: runs a start as a dry run, inspects the source, and reports what would be mirrored and what would fail. It changes nothing. Used on the mirror's loop only. */
+public final class StartPlan {
+    private static final String CREATE = "CREATE";
+    private static final String ADOPT = "ADOPT";
+    private static final String MIRRORED = "MIRRORED";
+    private static final String EXCLUDED = "EXCLUDED";
+    private static final String REFUSED = "REFUSED";
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final StopRequest request;
+    private final CompletableFuture<PlanClusterMirrorResponse> response;
+
+    /** Of its own, so that the plan leaves no notes in describe. */
+    private final TopicStarter starter;
+
+    private final SourceConfigs configs;
+    private final TopicSelector excluded;
+    private final List<String> words;
+    private final Map<String, TopicSelector> rules = new LinkedHashMap<>();
+    private final List<MirrorFinding> findings = new ArrayList<>();
+    private final SortedMap<String, PlannedTopic> topics = new TreeMap<>();
+    private ClusterMetadata metadata;
+
+    /** @throws Refused if a pattern is invalid */
+    StartPlan(
+            MirrorContext mirror,
+            SourceCluster source,
+            ExistingTopicCheck.Previewer previewer,
+            StopRequest request,
+            CompletableFuture<PlanClusterMirrorResponse> response) {
+        this.mirror = mirror;
+        this.source = source;
+        this.request = request;
+        this.response = response;
+        this.configs = new SourceConfigs(mirror, source);
+        this.starter = new TopicStarter(mirror, source, previewer, configs);
+        this.excluded = TopicSelection.selector(List.of(), request.exclude());
+        this.words = request.topics().isEmpty() && mirror.config().discovery() == null
+                ? List.of(TopicSelector.ALL)
+                : request.topics();
+        words.forEach(word -> rules.put("--topics " + word, TopicSelection.selector(List.of(word), List.of())));
+        mirror.config()
+                .filters()
+                .getOrDefault(MirrorKey.TOPICS_INCLUDE, List.of())
+                .forEach(pattern ->
+                        rules.put("topics.include " + pattern, TopicSelection.selector(List.of(pattern), List.of())));
+    }
+
+    /** Plans a mirror that does not exist. No leader runs it, so the logs of existing topics cannot be compared. */
+    public static void ofNewMirror(
+            MirrorContext mirror,
+            SourceCluster source,
+            StopRequest request,
+            CompletableFuture<PlanClusterMirrorResponse> response) {
+        TruncationPreview impossible = TruncationPreview.failed(
+                "the mirror does not exist yet; create it without topics.include, then plan again");
+        new StartPlan(mirror, source, (topic, permits, memory, then) -> then.accept(impossible), request, response)
+                .begin();
+    }
+
+    /** The plan of a source that did not respond. */
+    public static PlanClusterMirrorResponse unreachable(MirrorConfig config, Throwable failure) {
+        MirrorFinding finding = new MirrorFinding(
+                Severity.ERROR,
+                "SOURCE",
+                null,
+                "the source at " + String.join(",", config.bootstrapServers()) + " cannot be used: "
+                        + Texts.reason(failure));
+        return new PlanClusterMirrorResponse(
+                (short) 0, null, null, 0, 0, config.startPosition().toString(), List.of(), List.of(finding));
+    }
+
+    void begin() {
+        List<String> named = new ArrayList<>(mirror.config().includedNames());
+        words.stream()
+                .filter(word -> TopicSelector.plainName(word) && !word.equals(TopicSelector.ALL))
+                .forEach(named::add);
+        source.allTopics(named, this::onTopics, failure -> response.complete(unreachable(mirror.config(), failure)));
+    }
+
+    private void onTopics(ClusterMetadata listed) {
+        metadata = listed;
+        List<TopicResult> unresolved = new ArrayList<>();
+        Set<String> names = new TreeSet<>(starter.resolve(words, request.exclude(), metadata, unresolved));
+        unresolved.forEach(this::refused);
+        for (ClusterMetadata.Topic topic : metadata.topics().values()) {
+            String name = topic.name();
+            boolean discovered = mirror.config().discovery() != null
+                    && mirror.config().discovery().matches(name)
+                    && !topic.internal()
+                    && !isStopped(name);
+            if (discovered && topic.errorCode() == 0) {
+                names.add(name);
+            } else if (discovered
+                    && topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()
+                    && !words.contains(name)) {
+                add(
+                        Severity.ERROR,
+                        "MISSING_ACL",
+                        name,
+                        "allow the mirror's principal READ and DESCRIBE_CONFIGS on the topic");
+            } else if (topic.errorCode() == 0 && !names.contains(name)) {
+                exclusion(topic).ifPresent(rule -> put(name, EXCLUDED, rule));
+            }
+        }
+        Set<Permit> permits = EnumSet.of(Permit.DRY_RUN);
+        permits.addAll(request.permits());
+        starter.startAll(List.copyOf(names), metadata, permits, results -> {
+            results.stream().sorted(Comparator.comparing(TopicResult::topic)).forEach(this::onResult);
+            new SourceInspection(mirror, source, names::contains, this::onInspected).start();
+        });
+    }
+
+    private boolean isStopped(String topic) {
+        return mirror.cluster()
+                .topic(topic)
+                .filter(local -> local.desired() == Desired.STOPPED)
+                .isPresent();
+    }
+
+    /** Empty if no pattern selects the topic in the first place. */
+    private Optional<String> exclusion(ClusterMetadata.Topic topic) {
+        String name = topic.name();
+        return rule(name).map(selected -> {
+            if (topic.internal()) {
+                return "internal topic";
+            }
+            if (mirror.config().exclude().excludedBy(name) != null) {
+                return "topics.exclude " + mirror.config().exclude().excludedBy(name);
+            }
+            if (excluded.excludedBy(name) != null) {
+                return "--exclude " + excluded.excludedBy(name);
+            }
+            return isStopped(name) ? "failed over; start it by its name" : null;
+        });
+    }
+
+    private Optional<String> rule(String topic) {
+        return rules.entrySet().stream()
+                .filter(rule -> rule.getValue().includes(topic))
+                .map(Map.Entry::getKey)
+                .findFirst();
+    }
+
+    private void onResult(TopicResult result) {
+        String name = result.topic();
+        Optional<LocalTopic> local = mirror.cluster().topic(name);
+        boolean active = local.filter(
+                        topic -> mirror.name().equals(topic.mirror()) && topic.desired() != Desired.STOPPED)
+                .isPresent();
+        // Only a command fails for a paused topic; discovery leaves it alone.
+        boolean refused = result.errorCode() != 0 && !(active && words.isEmpty());
+        put(
+                name,
+                refused ? REFUSED : active ? MIRRORED : local.isPresent() ? ADOPT : CREATE,
+                rule(name).orElse(""));
+        if (refused) {
+            refused(result);
+        } else if (local.isPresent() && !active) {
+            add(Severity.WARNING, "EXISTING_TOPIC", name, result.errorMessage());
+        }
+    }
+
+    private void refused(TopicResult result) {
+        Errors error = Errors.forCode(result.errorCode());
+        boolean clash = error == Errors.INCONSISTENT_TOPIC_ID
+                || error == Errors.INVALID_TOPIC_EXCEPTION
+                || result.errorCode() == MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR.code();
+        String kind =
+                switch (error) {
+                    case TOPIC_AUTHORIZATION_FAILED -> "MISSING_ACL";
+                    case UNKNOWN_TOPIC_OR_PARTITION -> "NO_MATCH";
+                    default -> clash ? "NAME_CLASH" : "REFUSED";
+                };
+        add(Severity.ERROR, kind, result.topic(), result.errorMessage());
+    }
+
+    private void onInspected(SourceInspection.Result inspected) {
+        inspected
+                .unreachable()
+                .forEach((id, reason) -> add(
+                        Severity.ERROR,
+                        "UNREACHABLE_BROKER",
+                        null,
+                        "source broker " + id + " cannot be reached at its advertised address: " + reason));
+        for (String topic : inspected.denied().getOrDefault(AclOperation.READ, List.of())) {
+            add(Severity.ERROR, "MISSING_ACL", topic, "allow the mirror's principal READ on the topic");
+            put(topic, REFUSED, rule(topic).orElse(""));
+        }
+        if (!inspected.aclsKnown() && mirror.config().isSecured()) {
+            add(
+                    Severity.UNKNOWN,
+                    "MISSING_ACL",
+                    null,
+                    "READ ACLs were not checked: the source did not report the principal's operations, which needs Kafka 2.3");
+        }
+        inspected.check().warnings().forEach(warning -> add(Severity.WARNING, "FILTER", null, warning));
+        List<String> started = withAction(CREATE, ADOPT, MIRRORED);
+        if (started.isEmpty() && findings.stream().noneMatch(finding -> finding.severity() == Severity.ERROR)) {
+            add(Severity.ERROR, "NO_MATCH", null, "no source topic would be mirrored");
+        }
+        compareConfigs(started);
+        List<Integer> reachable = metadata.nodes().keySet().stream()
+                .filter(id -> !inspected.unreachable().containsKey(id))
+                .toList();
+        checkAclSync(() -> SourceSizes.read(
+                source,
+                reachable,
+                withAction(CREATE).stream().map(metadata.topics()::get).toList(),
+                this::respond));
+    }
+
+    /** Topics with the same difference share a finding. */
+    private void compareConfigs(List<String> started) {
+        boolean acceptsAll = mirror.config().syncs().destructiveConfigs();
+        Map<String, List<String>> topicsByText = new LinkedHashMap<>();
+        for (String topic : started) {
+            EffectiveConfigs wanted = configs.last(topic).orElse(null);
+            if (configs.isDenied(topic)) {
+                add(
+                        Severity.WARNING,
+                        "MISSING_ACL",
+                        topic,
+                        "its configs would not be synced; allow the mirror's principal DESCRIBE_CONFIGS on the topic");
+            } else if (wanted == null) {
+                add(Severity.UNKNOWN, "CONFIG", topic, "the source did not return its configs");
+            } else {
+                boolean accepted = acceptsAll || mirror.cluster().topic(topic).isEmpty();
+                mirror.destinationConfigs(mirror.cluster().configs(topic))
+                        .synced(wanted, accepted)
+                        .differences(wanted, accepted, "would be held until --recover --accept-config")
+                        .forEach(text -> topicsByText
+                                .computeIfAbsent(text, key -> new ArrayList<>())
+                                .add(topic));
+            }
+        }
+        findings.addAll(Findings.shared(Severity.WARNING, "CONFIG", topicsByText));
+    }
+
+    private void checkAclSync(Runnable then) {
+        if (!mirror.cluster().acls().hasAuthorizer() || !mirror.config().syncs().syncsAcls()) {
+            then.run();
+            return;
+        }
+        new SourceSecurity(source).acls(listing -> then.run(), failure -> {
+            if (failure instanceof ClusterAuthorizationException) {
+                add(
+                        Severity.WARNING,
+                        "MISSING_ACL",
+                        null,
+                        "ACLs would not be synced; allow the mirror's principal DESCRIBE on the source cluster, or set acls.exclude=*");
+            } else {
+                add(
+                        Severity.UNKNOWN,
+                        "MISSING_ACL",
+                        null,
+                        "the source's ACLs cannot be listed: " + Texts.reason(failure));
+            }
+            then.run();
+        });
+    }
+
+    private void respond(SourceSizes.Sizes sizes) {
+        if (sizes.problem() != null) {
+            add(Severity.UNKNOWN, "DISK", null, "the size of the source topics is unknown: " + sizes.problem());
+        }
+        List<PlannedTopic> sized = topics.values().stream()
+                .map(topic -> new PlannedTopic(
+                        topic.topic(),
+                        topic.action(),
+                        topic.partitions(),
+                        sizes.bytes().getOrDefault(topic.topic(), -1L),
+                        topic.detail()))
+                .toList();
+        response.complete(new PlanClusterMirrorResponse(
+                (short) 0,
+                null,
+                Objects.requireNonNullElse(metadata.clusterId(), ""),
+                metadata.nodes().size(),
+                mirror.cluster().replicationFactor(),
+                mirror.config().startPosition().toString(),
+                sized,
+                findings));
+    }
+
+    private List<String> withAction(String... actions) {
+        return topics.values().stream()
+                .filter(topic -> List.of(actions).contains(topic.action()))
+                .map(PlannedTopic::topic)
+                .toList();
+    }
+
+    private void put(String topic, String action, String detail) {
+        topics.put(
+                topic,
+                new PlannedTopic(
+                        topic, action, metadata.topics().get(topic).partitions().size(), -1, detail));
+    }
+
+    private void add(Severity severity, String kind, String topic, String text) {
+        findings.add(new MirrorFinding(severity, kind, topic, text));
+    }
+}

@@ -1,0 +1,32 @@
+package io.kagami.mirror.core;
+
+import java.util.Optional;
+
+/** Decides whether one partition can fail over now within an acceptable lag. */
+public final class FailoverLag {
+    private FailoverLag() {}
+
+    /**
+     * For how long the destination has lacked records of the source, or -1 if that is not known.
+     *
+     * @param lag in records, or -1 if the source's end offset is not current
+     * @param caughtUpAtMs when the destination last had every record, or -1
+     */
+    public static long lagMs(long lag, long caughtUpAtMs, long nowMs) {
+        if (lag <= 0) {
+            return lag;
+        }
+        return caughtUpAtMs < 0 ? -1 : Math.max(1, nowMs - caughtUpAtMs);
+    }
+
+    /** Why the lag is not acceptable. The text has no figures, so that partitions can share it. */
+    public static Optional<String> problem(long lag, long lagMs, long maxLagMs) {
+        if (lag < 0) {
+            return Optional.of("the lag is unknown, because the source has not confirmed its end offset");
+        }
+        if (lagMs < 0) {
+            return Optional.of("the mirror has not caught up yet");
+        }
+        return lagMs > maxLagMs ? Optional.of("the lag is above --max-lag") : Optional.empty();
+    }
+}

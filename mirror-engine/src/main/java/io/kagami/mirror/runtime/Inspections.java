@@ -1,0 +1,95 @@
+package io.kagami.mirror.runtime;
+
+import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorLoop;
+import io.kagami.mirror.coordinator.StartPlan;
+import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.source.RangeReader;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
+import io.kagami.protocol.client.ClusterClient;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The requests that only look at mirrors: plans, readiness checks and verifications. Thread-safe. */
+public final class Inspections {
+    /** Each plan of a new mirror has a thread and connections of its own. */
+    private static final int NEW_MIRRORS_AT_ONCE = 4;
+
+    private static final long NEW_MIRROR_TIMEOUT_S = 120;
+
+    private final RunningMirrors mirrors;
+    private final Semaphore newMirrors = new Semaphore(NEW_MIRRORS_AT_ONCE);
+
+    public Inspections(RunningMirrors mirrors) {
+        this.mirrors = mirrors;
+    }
+
+    public CompletionStage<PlanClusterMirrorResponse> plan(String mirror, StopRequest start) {
+        return mirrors.atCoordinator(mirror, 0, true, peer -> peer.plan(start));
+    }
+
+    /** Plans a mirror that does not exist. Neither the mirror nor its source's cluster id is stored. */
+    public CompletionStage<PlanClusterMirrorResponse> plan(String mirror, MirrorConfig config, StopRequest start) {
+        if (!newMirrors.tryAcquire()) {
+            return CompletableFuture.failedFuture(new Refused(
+                    Errors.THROTTLING_QUOTA_EXCEEDED.code(),
+                    NEW_MIRRORS_AT_ONCE + " other plans are running on this node; retry when they have ended."));
+        }
+        MirrorLoop loop = mirrors.loop("plan-" + mirror);
+        MirrorContext context = mirrors.context(mirror, config, loop, new SimpleMeterRegistry());
+        ClusterClient client = mirrors.client(mirror, config);
+        CompletableFuture<PlanClusterMirrorResponse> response = new CompletableFuture<>();
+        context.onLoop(
+                client.metadata(List.of()),
+                metadata -> {
+                    // A source whose id is already known is not pinned.
+                    String id = config.expectedClusterId() == null ? metadata.clusterId() : config.expectedClusterId();
+                    try {
+                        StartPlan.ofNewMirror(
+                                context, new SourceCluster(context, client, id, other -> {}), start, response);
+                    } catch (Refused e) {
+                        response.completeExceptionally(e);
+                    }
+                },
+                failure -> response.complete(StartPlan.unreachable(config, failure)));
+        loop.after(
+                TimeUnit.SECONDS.toMillis(NEW_MIRROR_TIMEOUT_S),
+                () -> response.completeExceptionally(new Refused(
+                        Errors.REQUEST_TIMED_OUT.code(),
+                        "The source did not answer the plan's requests within " + NEW_MIRROR_TIMEOUT_S + " s.")));
+        return response.whenComplete((plan, failure) -> {
+            client.close();
+            loop.post(loop::shutdown);
+            newMirrors.release();
+        });
+    }
+
+    public CompletionStage<CheckClusterMirrorResponse> check(String mirror, StopRequest topics, long maxLagMs) {
+        return mirrors.atCoordinator(mirror, 0, true, peer -> peer.check(topics, maxLagMs));
+    }
+
+    public CompletionStage<VerifyMirrorTopicsResponse> verify(String mirror, StopRequest topics) {
+        return mirrors.atCoordinator(mirror, 0, true, peer -> peer.verify(topics));
+    }
+
+    /** @throws Refused if there is no such mirror */
+    public CompletionStage<RangeReader.Batches> readSource(
+            String mirror, String topic, int partition, long offset, int bytes) {
+        return mirrors.running(mirror).readSource(topic, partition, offset, bytes);
+    }
+
+    /** @throws Refused if there is no such mirror */
+    public CompletionStage<Boolean> isCompacted(String mirror, String topic) {
+        return mirrors.running(mirror).isCompacted(topic);
+    }
+}

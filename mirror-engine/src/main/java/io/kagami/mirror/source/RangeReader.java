@@ -1,0 +1,205 @@
+package io.kagami.mirror.source;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.records.RecordSlices;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Fetches ranges of source partitions again, for a verification. It has connections of its own, so that a large or throttled response delays no other request.
+ * Callers bound the number of reads. Used on the mirror's loop only.
+ */
+public final class RangeReader {
+    private static final long IDLE_MS = 5_000;
+
+    /** The requested offsets are below the high watermark, so only a read from tiered storage waits. */
+    private static final int WAIT_MS = 5_000;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final Map<Integer, Deque<Connection>> idle = new HashMap<>();
+    private MirrorExecutor.Cancel idleTimer = () -> {};
+    private boolean closed;
+
+    /**
+     * The result of one read, which its receiver must close.
+     *
+     * @param startOffset the source's log start offset; it is exact only if it is above the requested offset
+     * @param batches empty if the log starts above the requested offset, has no batch from there on, or a quota held them back
+     */
+    public record Batches(long startOffset, ByteBuffer batches, int throttleMs, Runnable release)
+            implements AutoCloseable {
+        static Batches none(long startOffset, int throttleMs) {
+            return new Batches(startOffset, ByteBuffer.allocate(0), throttleMs, () -> {});
+        }
+
+        @Override
+        public void close() {
+            release.run();
+        }
+    }
+
+    private record Read(SourceKey key, long offset, int bytes, CompletableFuture<Batches> result) {}
+
+    public RangeReader(MirrorContext mirror, SourceCluster source) {
+        this.mirror = mirror;
+        this.source = source;
+    }
+
+    public void read(SourceKey key, long offset, int bytes, CompletableFuture<Batches> result) {
+        Read read = new Read(key, offset, bytes, result);
+        int leader = source.leader(key.topic(), key.partition()).node();
+        if (source.isWrongCluster()) {
+            fail(read, source.wrongClusterText());
+        } else if (!source.same(key)) {
+            fail(read, "the topic was recreated on the source");
+        } else if (leader < 0) {
+            fail(read, "the partition has no leader on the source");
+        } else {
+            Deque<Connection> connections = idle.computeIfAbsent(leader, node -> new ArrayDeque<>());
+            connections.removeIf(connection -> !connection.open());
+            if (connections.isEmpty()) {
+                source.connect(
+                        leader, connection -> send(connection, read), failure -> fail(read, Texts.reason(failure)));
+            } else {
+                send(connections.pop(), read);
+            }
+        }
+    }
+
+    private void send(Connection connection, Read read) {
+        String topic = read.key().topic();
+        SourceKey key = new SourceKey(topic, source.topicId(topic), read.key().partition());
+        int waitMs = Math.min(WAIT_MS, mirror.config().fetchTimeoutMs() / 2);
+        CompletableFuture<Reply> sent = connection.send(
+                FetchRequests.sessionless(
+                        key, read.offset(), source.fencingEpoch(topic, key.partition()), waitMs, read.bytes()),
+                Math.min(
+                        source.fetchVersionMax(),
+                        key.topicId().equals(Uuid.ZERO_UUID) ? FetchRequests.BY_ID - 1 : Short.MAX_VALUE));
+        mirror.onLoop(
+                sent,
+                reply -> {
+                    keep(connection);
+                    onResponse(read, reply);
+                },
+                failure -> {
+                    connection.close();
+                    fail(read, Texts.reason(failure));
+                });
+    }
+
+    private void onResponse(Read read, Reply reply) {
+        FetchResponseData response = (FetchResponseData) reply.body();
+        PartitionData data = response.responses().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .findFirst()
+                .orElse(null);
+        Errors error =
+                Errors.forCode(data == null || response.errorCode() != 0 ? response.errorCode() : data.errorCode());
+        if (error == Errors.NONE && data != null && RecordSlices.of(data).hasRemaining()) {
+            if (!read.result().complete(new Batches(-1, RecordSlices.of(data), 0, reply::close))) {
+                reply.close();
+            }
+            return;
+        }
+        reply.close();
+        if (error == Errors.OFFSET_OUT_OF_RANGE) {
+            findStart(read);
+        } else if (error != Errors.NONE) {
+            fail(read, "Fetch: " + error.name());
+        } else if (data == null || response.throttleTimeMs() > 0) {
+            read.result().complete(Batches.none(-1, Math.max(1, response.throttleTimeMs())));
+        } else if (data.preferredReadReplica() >= 0) {
+            source.onRedirect();
+            fail(read, "the source named a preferred read replica");
+        } else if (data.highWatermark() <= read.offset()) {
+            fail(read, "the source's high watermark has fallen to " + data.highWatermark());
+        } else {
+            probe(read);
+        }
+    }
+
+    /** An empty response below the high watermark is a hole at the end of a compacted log, or a failure of tiered storage. The probe tells them apart. */
+    private void probe(Read read) {
+        MirrorPartition id = new MirrorPartition(
+                mirror.name(),
+                read.key().topic(),
+                read.key().topicId(),
+                read.key().partition());
+        source.probes()
+                .read(
+                        id,
+                        read.offset(),
+                        read.bytes(),
+                        data -> {
+                            ByteBuffer batches = RecordSlices.of(data);
+                            if (data.errorCode() != 0) {
+                                findStart(read);
+                            } else {
+                                ByteBuffer copy = ByteBuffer.allocate(batches.remaining())
+                                        .put(batches.duplicate())
+                                        .flip();
+                                read.result().complete(new Batches(-1, copy, 0, () -> {}));
+                            }
+                        },
+                        reason -> fail(read, reason));
+    }
+
+    private void findStart(Read read) {
+        source.offsets()
+                .request(new OffsetLookup.Request(read.key().topic(), read.key().partition(), -1, response -> {
+                    if (response.ok() && response.sourceStart() > read.offset()) {
+                        read.result().complete(Batches.none(response.sourceStart(), 0));
+                    } else {
+                        fail(
+                                read,
+                                response.ok()
+                                        ? "the source's log ends below offset " + read.offset()
+                                        : response.text());
+                    }
+                }));
+    }
+
+    /** The metadata is refreshed first, so that a retry finds a new leader. */
+    private void fail(Read read, String reason) {
+        Runnable fail = () -> read.result()
+                .completeExceptionally(
+                        new Refused(Errors.NETWORK_EXCEPTION.code(), "the source cannot be read: " + reason));
+        source.metadata(List.of(read.key().topic()), metadata -> fail.run(), failure -> fail.run());
+    }
+
+    private void keep(Connection connection) {
+        idle.computeIfAbsent(connection.node().id(), node -> new ArrayDeque<>()).push(connection);
+        idleTimer.cancel();
+        idleTimer = mirror.executor().after(IDLE_MS, this::closeIdle);
+        if (closed) {
+            closeIdle();
+        }
+    }
+
+    private void closeIdle() {
+        idle.values().forEach(connections -> connections.forEach(Connection::close));
+        idle.clear();
+    }
+
+    public void close() {
+        closed = true;
+        closeIdle();
+    }
+}

@@ -1,0 +1,104 @@
+package io.kagami.mirror.source;
+
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.Windows;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+
+/** Reads the sizes of source topics with DescribeLogDirs, which needs DESCRIBE on the source cluster. Used on the mirror's loop only. */
+public final class SourceSizes {
+    private static final int BROKERS_AT_ONCE = 16;
+
+    private final SourceCluster source;
+    private final Map<TopicPartition, Long> largestReplicas = new HashMap<>();
+    private String problem;
+
+    /**
+     * @param bytes of one replica; a topic is missing if one of its partitions was not reported
+     * @param problem why topics may be missing, or null
+     */
+    public record Sizes(Map<String, Long> bytes, String problem) {}
+
+    private SourceSizes(SourceCluster source) {
+        this.source = source;
+    }
+
+    public static void read(
+            SourceCluster source,
+            List<Integer> brokers,
+            Collection<ClusterMetadata.Topic> topics,
+            Consumer<Sizes> done) {
+        SourceSizes sizes = new SourceSizes(source);
+        Windows.run(
+                topics.isEmpty() ? List.of() : brokers,
+                BROKERS_AT_ONCE,
+                (broker, next) -> sizes.request(broker, topics, next),
+                () -> done.accept(sizes.sum(topics)));
+    }
+
+    private void request(int broker, Collection<ClusterMetadata.Topic> topics, Runnable next) {
+        DescribeLogDirsRequestData request = new DescribeLogDirsRequestData();
+        topics.forEach(topic -> request.topics()
+                .add(new DescribableLogDirTopic()
+                        .setTopic(topic.name())
+                        .setPartitions(topic.partitions().stream()
+                                .map(PartitionInfo::partition)
+                                .toList())));
+        source.send(
+                broker,
+                request,
+                reply -> {
+                    try (reply) {
+                        onResponse((DescribeLogDirsResponseData) reply.body());
+                    }
+                    next.run();
+                },
+                failure -> {
+                    problem = Texts.reason(failure);
+                    next.run();
+                });
+    }
+
+    private void onResponse(DescribeLogDirsResponseData response) {
+        // Before version 3, a broker reports the missing ACL with an empty list.
+        if (response.results().isEmpty()) {
+            problem = "allow the mirror's principal DESCRIBE on the source cluster";
+        }
+        response.results().stream()
+                .flatMap(directory -> directory.topics().stream())
+                .forEach(topic -> topic.partitions()
+                        .forEach(partition -> largestReplicas.merge(
+                                new TopicPartition(topic.name(), partition.partitionIndex()),
+                                partition.partitionSize(),
+                                Math::max)));
+    }
+
+    private Sizes sum(Collection<ClusterMetadata.Topic> topics) {
+        Map<String, Long> bytes = new HashMap<>();
+        for (ClusterMetadata.Topic topic : topics) {
+            LongSummaryStatistics sizes = topic.partitions().stream()
+                    .mapToLong(info ->
+                            largestReplicas.getOrDefault(new TopicPartition(topic.name(), info.partition()), -1L))
+                    .summaryStatistics();
+            if (sizes.getMin() >= 0) {
+                bytes.put(topic.name(), sizes.getSum());
+            }
+        }
+        return new Sizes(
+                bytes,
+                bytes.size() == topics.size()
+                        ? null
+                        : Objects.requireNonNullElse(problem, "the source did not report all partitions"));
+    }
+}
