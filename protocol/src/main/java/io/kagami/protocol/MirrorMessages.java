@@ -465,6 +465,7 @@ public final class MirrorMessages {
      * @param measuredAgoMs age of sourceOffset, or -1
      * @param mirroredBytes bytes appended by the mirror since this broker started
      * @param retryAttempt attempts so far; -1 = permanent failure
+     * @param leftOut null if the start position has left nothing out; a tagged field
      */
     public record MirrorPartitionDescription(
             int partition,
@@ -479,5 +480,46 @@ public final class MirrorMessages {
             long measuredAgoMs,
             long mirroredBytes,
             int retryAttempt,
-            String errorMessage) {}
+            String errorMessage,
+            MirrorLeftOut leftOut) {
+        /** Of a partition that was copied from the earliest offset. */
+        public MirrorPartitionDescription(
+                int partition,
+                String state,
+                long sourceStartOffset,
+                long sourceOffset,
+                long destinationStartOffset,
+                long destinationOffset,
+                long lag,
+                long lagBytes,
+                long lagMs,
+                long measuredAgoMs,
+                long mirroredBytes,
+                int retryAttempt,
+                String errorMessage) {
+            this(
+                    partition,
+                    state,
+                    sourceStartOffset,
+                    sourceOffset,
+                    destinationStartOffset,
+                    destinationOffset,
+                    lag,
+                    lagBytes,
+                    lagMs,
+                    measuredAgoMs,
+                    mirroredBytes,
+                    retryAttempt,
+                    errorMessage,
+                    null);
+        }
+    }
+
+    /**
+     * The source offsets that a partition lacks because of its topic's start position.
+     *
+     * @param endOffset exclusive
+     * @param compacted whether the topic is compacted, so that keys may be missing
+     */
+    public record MirrorLeftOut(String startPosition, long startOffset, long endOffset, boolean compacted) {}
 }

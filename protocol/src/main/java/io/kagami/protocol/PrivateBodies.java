@@ -11,6 +11,7 @@ import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.MirrorMessages.MirrorLoss;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
@@ -261,7 +262,7 @@ final class PrivateBodies {
                         in.uuid(),
                         in.nullableString(),
                         in.list(in::string),
-                        in.list(() -> in.struct(() -> partition(in)))))),
+                        in.list(() -> in.taggedStruct(() -> partition(in)))))),
                 in.list(() -> in.struct(() -> new MirrorSync(
                         in.string(), in.string(), in.nullableString(), in.int64(), in.list(in::string)))),
                 in.int32(),
@@ -358,7 +359,8 @@ final class PrivateBodies {
                 in.int64(),
                 in.int64(),
                 in.int32(),
-                in.nullableString());
+                in.nullableString(),
+                in.tagged(() -> new MirrorLeftOut(in.string(), in.int64(), in.int64(), in.bool()), null));
     }
 
     private static void partition(BodyWriter out, MirrorPartitionDescription partition) {
@@ -375,6 +377,12 @@ final class PrivateBodies {
         out.int64(partition.mirroredBytes());
         out.int32(partition.retryAttempt());
         out.nullableString(partition.errorMessage());
-        out.tags();
+        MirrorLeftOut leftOut = partition.leftOut();
+        out.tagged(leftOut != null, field -> {
+            field.string(leftOut.startPosition());
+            field.int64(leftOut.startOffset());
+            field.int64(leftOut.endOffset());
+            field.bool(leftOut.compacted());
+        });
     }
 }
