@@ -2,6 +2,7 @@ package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.DiscoveredTopics;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.Permit;
@@ -42,6 +43,7 @@ final class TopicStarter {
     private final SourceCluster source;
     private final ExistingTopicCheck.Previewer previewer;
     private final TopicOverrides overrides;
+    private final StartResolver starts;
 
     TopicStarter(
             MirrorContext mirror, SourceCluster source, ExistingTopicCheck.Previewer previewer, SourceConfigs configs) {
@@ -49,6 +51,11 @@ final class TopicStarter {
         this.source = source;
         this.previewer = previewer;
         this.overrides = new TopicOverrides(mirror, configs);
+        this.starts = new StartResolver(mirror, source);
+    }
+
+    DiscoveredTopics discovered() {
+        return starts.discovered();
     }
 
     /** Names the topic configs that could not be applied, newest last. The list is bounded. */
@@ -275,7 +282,8 @@ final class TopicStarter {
             ClusterMetadata.Topic topic, Map<String, String> configs, Set<Permit> permits, Consumer<TopicResult> done) {
         Optional<LocalTopic> local = mirror.cluster().topic(topic.name());
         if (local.isEmpty()) {
-            create(topic, configs, permits.contains(Permit.DRY_RUN), done);
+            starts.resolve(
+                    topic, configs, done, (all, then) -> create(topic, all, permits.contains(Permit.DRY_RUN), then));
             return;
         }
         LocalTopic destination = local.get();
