@@ -8,6 +8,7 @@ public enum GroupDifference {
     AHEAD("groups ahead of the source"),
     BEHIND("groups behind the source"),
     CLAMPED("groups whose source offset was beyond the mirrored records"),
+    LEFT_OUT("groups that would skip records, because their source offset is before the start position"),
     GONE("groups gone from the source, whose offsets are kept"),
     DESTINATION_ONLY("groups with no known offset on the source");
 
@@ -22,9 +23,9 @@ public enum GroupDifference {
         return text;
     }
 
-    /** Whether it follows from lag, or from a group that does not exist on the source. */
+    /** Whether it follows from lag, from the start position, or from a group that does not exist on the source. */
     public boolean isExpected() {
-        return this == CLAMPED || this == GONE || this == DESTINATION_ONLY;
+        return this == CLAMPED || this == LEFT_OUT || this == GONE || this == DESTINATION_ONLY;
     }
 
     /**

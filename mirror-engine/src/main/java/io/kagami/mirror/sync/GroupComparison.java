@@ -4,6 +4,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.GroupDifference;
 import io.kagami.mirror.core.GroupRules;
+import io.kagami.mirror.core.StartOffsets;
 import io.kagami.mirror.core.SyncedOffset;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.At;
@@ -80,6 +81,10 @@ public final class GroupComparison {
         ids.forEach((topic, id) -> synced.forEach(id, (key, last) -> partitions
                 .computeIfAbsent(key.group(), group -> new HashSet<>())
                 .add(new At(topic, key.partition()))));
+        Map<String, StartOffsets> starts = new HashMap<>();
+        ids.keySet()
+                .forEach(topic ->
+                        starts.put(topic, StartOffsets.of(mirror.cluster().configs(topic))));
         List<Row> rows = new ArrayList<>();
         partitions.forEach((group, all) -> {
             Standing standing = groups.getOrDefault(group, Standing.NONE);
@@ -89,6 +94,11 @@ public final class GroupComparison {
                 long offset = offsetAfterStop(statuses.get(at), at, standing, last);
                 GroupDifference difference =
                         GroupDifference.of(last, offset, standing.subscribed().contains(at.topic()));
+                if (difference == GroupDifference.AHEAD
+                        && last.sourceOffset()
+                                < starts.get(at.topic()).leftOut(at.partition()).endOffset()) {
+                    difference = GroupDifference.LEFT_OUT;
+                }
                 boolean named =
                         difference != null && mirror.config().syncs().groups().matches(group);
                 if (offset >= 0 || named) {

@@ -272,7 +272,9 @@ class StartPositionSimulationTest {
                 world.stop(new StopRequest(List.of("t0"), List.of(), Set.of(Permit.DRAIN), 30_000), () -> {});
         assertThat(drained.topics()).singleElement().satisfies(result -> {
             assertThat(result.errorCode()).as(result.errorMessage()).isZero();
-            assertThat(result.errorMessage()).contains("lag 0", "leaves out 12 offsets", "old (t0-0 at 12, source 6)");
+            assertThat(result.errorMessage())
+                    .contains(
+                            "lag 0", "leaves out 12 offsets", "before the start position: old (t0-0 at 12, source 6)");
         });
         assertThat(world.groups.groups.get("old").get(new At("t0", 0)).offset()).isEqualTo(12);
         assertThat(world.groups.groups.get("recent").get(new At("t0", 0)).offset())
