@@ -1,5 +1,8 @@
 package io.kagami.it;
 
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import static io.kagami.it.SecuredClients.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -63,11 +66,11 @@ class AccessControlIT {
 
     @ParameterizedTest
     @CsvSource({
-        "CREATE,CREATE_CLUSTER_MIRROR",
-        "DELETE,DELETE_CLUSTER_MIRROR DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER",
-        "DESCRIBE,DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER",
+        "CREATE,CREATE_CLUSTER_MIRROR PLAN_CLUSTER_MIRROR",
+        "DELETE,DELETE_CLUSTER_MIRROR DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER CHECK_CLUSTER_MIRROR",
+        "DESCRIBE,DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER CHECK_CLUSTER_MIRROR",
         "ALTER_CONFIGS,ALTER_CLUSTER_MIRROR",
-        "ALTER,.*_MIRROR_TOPICS DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER"
+        "ALTER,.*_MIRROR_TOPICS VERIFY_MIRROR_RECORDS DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER CHECK_CLUSTER_MIRROR"
     })
     void eachMirrorRequestNeedsItsRight(String operation, String allowed) throws Exception {
         acls("--add --mirror " + operation + " --allow-principal User:" + operation + " --operation " + operation)
@@ -79,9 +82,9 @@ class AccessControlIT {
                         .as("%s", api)
                         .isEqualTo(!api.name().matches(allowed.replace(' ', '|')));
                 assertThat(isDenied(user, api, "foreign"))
-                        .as("%s on another mirror", api)
-                        .isTrue();
-            }
+                        .as("%s on another mirror", api) .isTrue(); }
+ Body stored = new PlanClusterMirrorRequest(new MirrorTopicsRequest(operation, List.of(), List.of(), List.of()), Map.of());
+ assertThat(user.ask(PrivateApi.PLAN_CLUSTER_MIRROR, stored, PlanClusterMirrorResponse.class).errorCode() == DENIED).as("a plan with stored configs").isEqualTo(!operation.equals("ALTER"));
         }
     }
 
@@ -97,7 +100,9 @@ class AccessControlIT {
                     case WRITE_MIRROR_STATES -> new WriteMirrorStatesRequest(mirror, List.of());
                     case READ_MIRROR_OFFSETS -> new ReadMirrorOffsetsRequest("source", List.of());
                     case BUMP_LEADER_EPOCHS -> new BumpLeaderEpochsRequest(List.of());
-                    default -> new MirrorTopicsRequest(mirror, List.of("all"), List.of(), List.of());
+                    case PLAN_CLUSTER_MIRROR -> new PlanClusterMirrorRequest(new MirrorTopicsRequest(mirror, List.of(), List.of(), List.of()), unreachableSource());
+ case VERIFY_MIRROR_RECORDS -> new VerifyMirrorRecordsRequest(mirror, "topic", 0, 0, 1, 1, List.of());
+ default -> new MirrorTopicsRequest(mirror, List.of("all"), List.of(), List.of());
                 };
         return user.ask(api, request, Body.class).toString().contains("errorCode=" + DENIED + ",");
     }

@@ -403,7 +403,7 @@ public final class MirrorMessages {
             implements Body {}
 
     /**
-     * @param firstOffset where the comparison began; retention has deleted the requested offsets below it
+     * @param firstOffset from where the source and all replicas were compared; one of them has deleted the requested offsets below it
      * @param nextOffset where the next request begins
      * @param bytes of the compared source batches
      * @param compactedBatches batches that compaction has changed or removed on one side

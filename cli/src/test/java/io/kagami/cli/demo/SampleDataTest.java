@@ -1,9 +1,13 @@
 package io.kagami.cli.demo;
 
+import org.apache.kafka.common.TopicPartition;
+import io.kagami.protocol.client.ClusterMetadata;
+import java.nio.ByteBuffer;
+import io.kagami.cli.wire.Offsets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.ShellOutput;
-import io.kagami.cli.demo.LogComparer.Compared;
+
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.Transports;
@@ -46,20 +50,30 @@ class SampleDataTest {
 
     @Test
     void itHasGapsOfCompactionAMovedStartAndAnEmptyTopic() {
-        List<Compared> all = LogComparer.compare(wire.client(), wire.client(), SampleData.topics());
-        assertThat(all).hasSize(17).allMatch(Compared::identical);
-        assertThat(all).filteredOn(c -> c.topic().equals("customers")).allSatisfy(c -> assertThat(c.records())
-                .isLessThan(c.endOffset() - c.startOffset()));
-        assertThat(all)
-                .filteredOn(c -> c.topic().equals("audit"))
-                .singleElement()
-                .satisfies(c -> assertThat(c.startOffset()).isEqualTo(120));
-        assertThat(all).filteredOn(c -> c.topic().equals("returns")).allMatch(c -> c.endOffset() == 0);
-        // 16 transactions of 150 records in each partition, and a marker for each
-        assertThat(all).filteredOn(c -> c.topic().equals("payments")).allMatch(c -> c.endOffset() == 16 * 151);
-    }
+        ClusterMetadata metadata = wire.metadata(SampleData.topics());
+ Map<TopicPartition, Long> ends = new Offsets(wire).ends(metadata);
+ assertThat(ends).hasSize(17);
+ assertThat(new Offsets(wire).starts(metadata)).containsEntry(new TopicPartition("audit", 0), 120L);
+ ends.forEach((partition, end) -> {
+ switch (partition.topic()) {
+ case "customers" -> assertThat(records(partition)).isLessThan(end);
+ case "returns" -> assertThat(end).isZero();
+ // 16 transactions of 150 records in each partition, and a marker for each
+ case "payments" -> assertThat(end).isEqualTo(16 * 151);
+ default -> assertThat(end).isPositive();
+ } });
+ }
 
-    @Test
+ private static long records(TopicPartition partition) {
+ RawLog log = new RawLog(wire, 1, partition.topic(), partition.partition(), 0);
+ long records = 0;
+ for (ByteBuffer batch = log.next(); batch != null; batch = log.next()) {
+ records += RawLog.records(batch);
+ }
+ return records;
+ }
+
+ @Test
     void topicsAreListedAndDescribed() {
         ShellOutput shell = new ShellOutput();
         assertThat(shell.run("topics", "--topic", "returns,audit", "--bootstrap-server", kafka.bootstrap()))

@@ -26,7 +26,9 @@ import java.util.Map;
 
 /** One check of whether a mirror is ready for a failover. An error is a reason why it is not. Used on the mirror's loop only. */
 final class ReadinessCheck {
-    private final MirrorContext mirror;
+    private static final long POLL_MARGIN_MS = 1_000;
+
+ private final MirrorContext mirror;
     private final SourceCluster source;
     private final Syncs syncs;
     private final TopicSelection selection;
@@ -91,8 +93,7 @@ final class ReadinessCheck {
                 PartitionStatus part = reported.getOrDefault(
                         new At(id.topic(), id.partition()), PartitionStatus.unknown(id, "no leader has loaded it"));
                 long lag = part.fetch().lag();
-                long lagMs = FailoverLag.lagMs(
-                        lag, part.fetch().caughtUpAtMs(), mirror.executor().nowMs());
+                long lagMs = FailoverLag.lagMs(lag, lag == 0 ? part.fetch().sourceEnd().measuredAtMs() : part.fetch().caughtUpAtMs(), mirror.executor().nowMs(), 2L * mirror.config().fetch().waitMs() + POLL_MARGIN_MS);
                 lagsMs.accept(lagMs);
                 if (part.reportedPhase() != Phase.MIRRORING) {
                     String state = part.stateName()

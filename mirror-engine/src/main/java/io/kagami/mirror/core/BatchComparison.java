@@ -31,6 +31,7 @@ public final class BatchComparison {
     private int replicaAt;
     private long bytes;
     private int compactedBatches;
+ private long firstCompacted = Long.MAX_VALUE;
 
     /**
      * Whole batches from one read of a log.
@@ -86,8 +87,9 @@ public final class BatchComparison {
     public static Result compare(Chunk source, Chunk replica, long from, long to, boolean compacted) {
         BatchComparison comparison = new BatchComparison(source.batches(), replica.batches(), compacted);
         Difference difference = comparison.run(from, Math.min(to, replica.nextOffset()));
-        if (difference == null && replica.fault() != null && replica.nextOffset() < to) {
-            difference = new Difference(replica.nextOffset(), "the replica's log is damaged: " + replica.fault());
+        // A fault beyond the range is reported too: it may be a damaged base offset that has made a batch of the range look compacted.
+ if (difference == null && replica.fault() != null && (replica.nextOffset() < to || comparison.compactedBatches > 0)) {
+ difference = new Difference(Math.min(comparison.firstCompacted, replica.nextOffset()), "the replica's log is damaged: " + replica.fault());
         }
         return new Result(comparison.bytes, comparison.compactedBatches, Optional.ofNullable(difference));
     }
@@ -155,14 +157,12 @@ public final class BatchComparison {
         if (records != null) {
             return records;
         }
-        if (!compacted) {
-            return new Difference(
-                    base,
-                    "the batches differ from byte " + batch(source, sourceAt).mismatch(batch(replica, replicaAt))
+        // Compaction keeps a batch's leader epoch, which no checksum covers.
+ if (!compacted || BatchHeader.leaderEpoch(source, sourceAt) != BatchHeader.leaderEpoch(replica, replicaAt)) { return new Difference(base, "the batches differ from byte " + batch(source, sourceAt).mismatch(batch(replica, replicaAt))
                             + " on");
         }
-        compactedBatches++;
-        int order = Long.compare(BatchHeader.lastOffset(source, sourceAt), BatchHeader.lastOffset(replica, replicaAt));
+        onCompacted(base);
+ int order = Long.compare(BatchHeader.lastOffset(source, sourceAt), BatchHeader.lastOffset(replica, replicaAt));
         if (order <= 0) {
             nextOnSource();
         }
@@ -197,8 +197,8 @@ public final class BatchComparison {
                     BatchHeader.baseOffset(source, sourceAt),
                     "the replica lacks the source's " + name(source, sourceAt));
         }
-        compactedBatches++;
-        nextOnSource();
+        onCompacted(BatchHeader.baseOffset(source, sourceAt));
+ nextOnSource();
         return null;
     }
 
@@ -210,12 +210,17 @@ public final class BatchComparison {
         if (!compacted) {
             return new Difference(base, "the source lacks the replica's " + name(replica, replicaAt));
         }
-        compactedBatches++;
-        nextOnReplica();
+        onCompacted(base);
+ nextOnReplica();
         return null;
     }
 
-    private Difference corrupt(long offset) {
+    private void onCompacted(long offset) {
+ compactedBatches++;
+ firstCompacted = Math.min(firstCompacted, offset);
+ }
+
+ private Difference corrupt(long offset) {
         return new Difference(
                 offset, "the replica's " + name(replica, replicaAt) + " is corrupt: it fails its checksum");
     }

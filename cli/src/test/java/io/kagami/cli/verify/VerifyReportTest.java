@@ -1,0 +1,69 @@
+package io.kagami.cli.verify;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import io.kagami.protocol.MirrorMessages.VerifyRange;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
+import org.junit.jupiter.api.Test;
+import java.util.Set;
+import io.kagami.protocol.MirrorMessages.ReplicaFinding;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import java.util.List;
+
+class VerifyReportTest {
+    private static final VerifyScope ALL = VerifyScope.all("m");
+
+    private static PartitionProgress partition(VerifyScope scope, long start, long end, long sourceEnd) {
+        return new PartitionProgress(new VerifyRange("t", 0, start, end, 0, sourceEnd, 1000), scope);
+    }
+
+    private static VerifyMirrorRecordsResponse compared(long first, long next, int equalReplicas, ReplicaFinding... findings) {
+        return new VerifyMirrorRecordsResponse((short) 0, null, first, next, 10, 0, 0, equalReplicas, List.of(findings));
+    }
+
+    private static VerifyReport report(VerifyScope scope, PartitionProgress partition) {
+        return new VerifyReport(scope, List.of(partition), List.of(), 0);
+    }
+
+    @Test
+    void lagAndRetentionAreNamedButAreNoDifference() {
+        PartitionProgress partition = partition(ALL, 10, 100, 130);
+        partition.accept(compared(25, 100, 1));
+
+        assertThat(partition.isDone()).isTrue();
+        assertThat(partition.comparedOffsets()).isEqualTo(75);
+        assertThat(report(ALL, partition).isEqual()).isTrue();
+        assertThat(report(ALL, partition).findings()).extracting(MirrorFinding::text).satisfiesExactly(
+                text -> assertThat(text).startsWith("t-0: 30 source offsets were not mirrored"),
+                text -> assertThat(text).startsWith("t-0: 10 source offsets are below"),
+                text -> assertThat(text).startsWith("t-0: 15 offsets were already deleted"));
+    }
+
+    @Test
+    void theOtherReplicasAreComparedAfterOneDiffers() {
+        PartitionProgress partition = partition(ALL, 0, 100, 100);
+        partition.accept(compared(0, 40, 2, new ReplicaFinding(3, true, 17, "corrupt")));
+
+        assertThat(partition.isDone()).isFalse();
+        assertThat(partition.request(1).skippedReplicas()).containsExactly(3);
+        assertThat(partition.request(1).fromOffset()).isEqualTo(40);
+        assertThat(report(ALL, partition).summary()).startsWith("1 difference found.");
+    }
+
+    @Test
+    void recordsBeyondTheSourcesEndDiffer() {
+        PartitionProgress partition = partition(ALL, 0, 100, 90);
+
+        assertThat(partition.request(1).toOffset()).isEqualTo(90);
+        assertThat(report(ALL, partition).findings()).singleElement().satisfies(finding -> assertThat(finding.text()).startsWith("partition 0 first differs at offset 90"));
+    }
+
+    @Test
+    void whatCouldNotBeComparedIsNotEqual() {
+        PartitionProgress failed = partition(ALL, 0, 100, 100);
+        failed.giveUp("no leader");
+        VerifyScope outside = new VerifyScope("m", List.of(), List.of(), Set.of(), 500, 600, 0);
+
+        assertThat(report(ALL, failed).summary()).startsWith("The verification is incomplete.");
+        assertThat(report(outside, partition(outside, 0, 100, 100)).isEqual()).isFalse();
+    }
+}

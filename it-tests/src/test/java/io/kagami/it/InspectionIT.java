@@ -1,0 +1,131 @@
+package io.kagami.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.Test;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import io.kagami.protocol.PrivateApi;
+import java.util.Map;
+import java.util.List;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import java.io.IOException;
+import org.junit.jupiter.api.extension.ExtendWith;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AutoClose;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** {@code kagami mirrors --plan}, {@code --verify} and {@code --check} on one node, with its default intervals. */
+@ExtendWith(Sources.class)
+class InspectionIT {
+    private static final Duration SOON = Duration.ofMinutes(1);
+
+    @AutoClose
+    private static KagamiProcess kagami;
+
+    private static String source;
+
+    @BeforeAll
+    static void start(SourceKafka kafka) {
+        source = kafka.bootstrap();
+        kagami = KagamiProcess.start("inspection");
+    }
+
+    /** Creates a topic with two partitions of ten batches, and a mirror of the same name. */
+    private static void mirror(String name) {
+        Fill.create(source, name, 2, Map.of());
+        Fill.batches(source, name, 2, 10);
+        kagami.createMirror(name, source);
+        kagami.startTopics(name, name);
+        Eventually.mirrored(SOON, source, kagami.bootstrap(), List.of(name));
+    }
+
+    private static Cli.Result run(String arguments) {
+        return kagami.mirrors(arguments.split(" "));
+    }
+
+    private static String fails(String arguments) {
+        Cli.Result result = run(arguments);
+        assertThat(result.exitCode()).as("%s", result).isEqualTo(1);
+        return result.out();
+    }
+
+    @Test
+    void aPlanChangesNothingAndAgreesWithTheStart() {
+        Stream.of("plan-a", "plan-b", "plan-c.d").forEach(topic -> Fill.create(source, topic, 2, Map.of()));
+        Fill.batches(source, "plan-a", 2, 10);
+        Fill.create(kagami.bootstrap(), "plan-c_d", 1, Map.of());
+        String plan = "--plan --mirror plan --source " + source + " --topics plan-.* --exclude plan-b";
+
+        assertThat(run(plan + ",plan-c.*").ok().out())
+                .containsPattern("plan-a +CREATE +2 +10\\d\\.\\d KiB +--topics plan-\\.\\*")
+                .containsPattern("plan-b +EXCLUDED .* --exclude plan-b")
+                .contains("No problems found.")
+                .doesNotContain("Warnings", "Not checked");
+        assertThat(fails(plan)).contains("NAME_CLASH: topic plan-c.d: ", "collides with existing topic: plan-c_d");
+        assertThat(run("--list").out()).doesNotContain("plan");
+
+        kagami.createMirror("plan", source);
+        try (Operator operator = new Operator(kagami)) {
+            assertThat(operator.refused(PrivateApi.START_MIRROR_TOPICS, "plan", "plan-c.d", "dry-run")).contains("collides");
+            assertThat(operator.refused(PrivateApi.START_MIRROR_TOPICS, "plan", "plan-c.d")).contains("collides");
+        }
+    }
+
+    @Test
+    void verifyLocatesAFlippedByteAndAMissingBatch() throws IOException {
+        mirror("damaged");
+        assertThat(run("--verify --mirror damaged").ok().out()).containsPattern("damaged +2 +100 +[\\d,]+ +yes").contains("No differences.");
+
+        long flipped = SegmentDamage.flipByte(kagami, "damaged-0", 3);
+        assertThat(fails("--verify --mirror damaged")).contains("partition 0 on broker 1 first differs at offset " + flipped + ": ", "fails its checksum", "1 difference found.");
+        run("--verify --mirror damaged --to-offset " + flipped).ok();
+        SegmentDamage.flipByte(kagami, "damaged-0", 3);
+
+        kagami.sigterm();
+        long missing = SegmentDamage.removeBatch(kagami, "damaged-1", 6);
+        kagami.start();
+        Eventually.succeeds(SOON, () -> assertThat(fails("--verify --mirror damaged"))
+                .contains("partition 1 on broker 1 first differs at offset " + missing + ": the replica lacks", "1 difference found."));
+    }
+
+    @Test
+    void verifyFindsNoDifferenceInACompactedTopicThatIsBeingWritten() {
+        String topic = "verified-compacted";
+        Fill.create(source, topic, 1, Map.of("cleanup.policy", "compact", "segment.ms", "300"));
+        // The destination keeps what the source's cleaner removes.
+        kagami.createMirror(topic, source, "topic.properties.exclude=segment.ms");
+        kagami.startTopics(topic, topic);
+        AtomicBoolean done = new AtomicBoolean();
+        CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> {
+            try (KafkaProducer<byte[], byte[]> producer = Fill.producer(source, Map.of("compression.type", "lz4"))) {
+                for (int i = 0; !done.get(); i++) {
+                    producer.send(new ProducerRecord<>(topic, Fill.bytes("unique-" + i), new byte[100]));
+                    Fill.get(producer.send(new ProducerRecord<>(topic, Fill.bytes("repeated"), new byte[100])));
+                }
+            }
+        });
+        try {
+            Eventually.within(SOON).until(() -> run("--verify --mirror " + topic).ok().out().contains("compacted differently"));
+        } finally {
+            done.set(true);
+            writing.join();
+        }
+    }
+
+    @Test
+    void checkSaysWhyAMirrorIsNotReadyAndVerifyStopsAtTheFailover() {
+        mirror("checked");
+        Eventually.succeeds(SOON, () -> assertThat(run("--check --mirror checked --max-lag 0").ok().out()).contains("is ready for failover: 1 topic, 2 partitions"));
+
+        try (Operator operator = new Operator(kagami)) {
+            operator.done(PrivateApi.PAUSE_MIRROR_TOPICS, "checked", "checked");
+            Fill.batches(source, "checked", 2, 1);
+            assertThat(fails("--check --mirror checked --max-lag 3600")).contains("NOT ready", "STATE: checked-0, checked-1: PAUS");
+            operator.done(PrivateApi.STOP_MIRROR_TOPICS, "checked", "checked");
+        }
+        Fill.batches(kagami.bootstrap(), "checked", 2, 2);
+        assertThat(run("--verify --mirror checked").ok().out()).containsPattern("checked +2 +100 ").contains("10 source offsets were not mirrored", "failed over");
+    }
+}
