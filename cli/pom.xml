@@ -5,7 +5,7 @@
   <parent><groupId>io.kagami</groupId><artifactId>kagami</artifactId><version>0.1.0-SNAPSHOT</version></parent>
   <artifactId>cli</artifactId>
   <name>Kagami cli</name>
-  <description>The operator's shell</description>
+  <description>The kagami command and the distribution</description>
 
   <dependencies>
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport</artifactId></dependency>
@@ -15,7 +15,10 @@
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <!-- in the distribution, not in the shell's code: the shell speaks the wire only -->
+    <dependency><groupId>org.jline</groupId><artifactId>jline-reader</artifactId></dependency>
+    <dependency><groupId>org.jline</groupId><artifactId>jline-terminal</artifactId></dependency>
+    <dependency><groupId>org.jline</groupId><artifactId>jline-terminal-jni</artifactId><scope>runtime</scope></dependency>
+    <!-- for the distribution only: the CLI reaches a broker through the protocol -->
     <dependency><groupId>io.kagami</groupId><artifactId>broker</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>runtime</scope></dependency>
   </dependencies>

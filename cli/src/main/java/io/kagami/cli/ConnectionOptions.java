@@ -14,6 +14,7 @@ import picocli.CommandLine.Spec;
 
 /** How a command reaches its cluster. */
 final class ConnectionOptions {
+    private static final String DEFAULT_SERVER = "127.0.0.1:9092";
     private static final int FRAME_BYTES_MAX = 100 * 1024 * 1024;
     private static final int CONNECT_TIMEOUT_MS = 10_000;
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
@@ -42,15 +43,33 @@ final class ConnectionOptions {
 
     /** @param patience the least request timeout, for a command that the server takes long to finish */
     Wire connect(Clusters clusters, Duration patience) {
-        ClientOptions options = options(patience);
+        if (clusters instanceof ShellConnection shell && bootstrapServers == null && commandConfig == null) {
+            return shell.wire(patience);
+        }
+        // Inside kagami shell, a command with connection options never receives the shell's credentials.
+        ClientOptions options =
+                options(patience, clusters instanceof ShellConnection shell ? shell.address() : DEFAULT_SERVER);
         try {
             return new Wire(clusters.client(options), options, "--bootstrap-server");
         } catch (IllegalArgumentException e) {
-            throw new ParameterException(spec.commandLine(), "--bootstrap-server: " + e.getMessage(), e);
+            throw invalidServer(e);
         }
     }
 
-    private ClientOptions options(Duration patience) {
+    /** Validates the options and returns the connection that the commands of {@code kagami shell} share. */
+    ShellConnection share(Clusters clusters) {
+        try {
+            return new ShellConnection(clusters, patience -> options(patience, DEFAULT_SERVER));
+        } catch (IllegalArgumentException e) {
+            throw invalidServer(e);
+        }
+    }
+
+    private ParameterException invalidServer(IllegalArgumentException cause) {
+        return new ParameterException(spec.commandLine(), "--bootstrap-server: " + cause.getMessage(), cause);
+    }
+
+    private ClientOptions options(Duration patience, String defaultServers) {
         if (config == null) {
             config = ClientConfig.read(commandConfig, spec.commandLine().getErr());
         }
@@ -61,7 +80,7 @@ final class ConnectionOptions {
         return new ClientOptions(
                         bootstrapServers != null
                                 ? bootstrapServers
-                                : List.of(values.getOrDefault("bootstrap.servers", "127.0.0.1:9092")
+                                : List.of(values.getOrDefault("bootstrap.servers", defaultServers)
                                         .split(",")),
                         values.getOrDefault("client.id", "kagami-shell"),
                         Duration.ofMillis(Math.max(requestTimeoutMs, patience.toMillis())),

@@ -65,6 +65,8 @@ public final class Shell implements Runnable {
                 .addSubcommand(new CommandLine(new SalvageCommand(screen))
                         .addSubcommand(new SalvageProduceCommand(screen, clusters)))
                 .addSubcommand(new DemoCommand(screen))
+                .addSubcommand(new ShellCommand(screen, clusters))
+                .addSubcommand(new CompletionCommand())
                 .addSubcommand(new HelpCommand())
                 .addSubcommand(new VersionCommand());
         provideVersion(line);

@@ -3,14 +3,17 @@ package io.kagami.cli;
 import io.kagami.cli.view.LivePanel;
 import io.kagami.cli.view.MirrorProgress;
 import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.TerminalText;
+import io.kagami.cli.view.TextFit;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -20,6 +23,8 @@ import java.util.function.UnaryOperator;
 
 /** Describes mirrors again and again and shows how far they are: a live panel on a terminal, else one line each time. */
 final class Watch {
+    private static final int ERROR_LINES_MAX = 6;
+
     private final Screen screen;
     private final Wire wire;
     private final int seconds;
@@ -46,12 +51,21 @@ final class Watch {
             List<String> lines = new ArrayList<>();
             try {
                 progress.onDescribed(wanted.apply(MirrorsCommand.described(wire, mirrors)), clock.millis());
-                lines.addAll(screen.live() ? progress.panel() : List.of(progress.summary()));
+                lines.addAll(
+                        screen.live() ? progress.panel(screen.size().get()) : List.of(progress.summaryWithSources()));
             } catch (Refused e) {
                 if (first) {
                     throw e;
                 }
-                lines.add(e.getMessage() + "; retrying");
+                if (Thread.currentThread().isInterrupted()) {
+                    return;
+                }
+                String error = e.getMessage() + "; retrying";
+                lines.addAll(
+                        screen.live()
+                                ? TextFit.wrap(
+                                        error, screen.size().get().panelColumns(), ERROR_LINES_MAX, screen.unicode())
+                                : List.of(TerminalText.escape(error)));
             }
             first = false;
             if (screen.live()) {
@@ -73,17 +87,35 @@ final class Watch {
             return work.get();
         }
         AtomicBoolean done = new AtomicBoolean();
-        CompletableFuture<Void> watching = CompletableFuture.runAsync(() -> {
-            try (Wire eyes = wire.get()) {
-                new Watch(screen, eyes, 1)
-                        .until(List.of(mirror), mirrors -> MirrorRows.only(mirrors, shown, false), done::get);
-            }
-        });
+        FutureTask<Void> watching = new FutureTask<>(
+                () -> {
+                    try (Wire eyes = wire.get()) {
+                        new Watch(screen, eyes, 1)
+                                .until(List.of(mirror), mirrors -> MirrorRows.only(mirrors, shown, false), done::get);
+                    }
+                },
+                null);
+        Thread watcher = new Thread(watching, "watch");
+        watcher.setDaemon(true);
+        watcher.start();
         try {
             return work.get();
         } finally {
             done.set(true);
-            watching.exceptionally(notShown -> null).join();
+            awaitLastRound(watching, screen);
+        }
+    }
+
+    private static void awaitLastRound(FutureTask<Void> watching, Screen screen) {
+        try {
+            watching.get();
+        } catch (ExecutionException e) {
+            screen.err()
+                    .println("Warning: cannot show the progress: "
+                            + TerminalText.escape(String.valueOf(e.getCause().getMessage())));
+        } catch (InterruptedException e) {
+            watching.cancel(true);
+            Thread.currentThread().interrupt();
         }
     }
 

@@ -107,6 +107,11 @@ class ScriptTest {
     }
 
     @Test
+    void theShellReadsAScriptIfItsInputIsNoTerminal() throws Exception {
+        assertThat(run(own(), home.resolve("bin/kagami"), "shell")).isEqualTo(new Ran(0, "", ""));
+    }
+
+    @Test
     void symbolicLinksAreFollowed() throws Exception {
         Path link = Files.createSymbolicLink(dir.resolve("link"), Path.of("a place/kagami/bin/kagami"));
         Path again = Files.createSymbolicLink(dir.resolve("again"), link);

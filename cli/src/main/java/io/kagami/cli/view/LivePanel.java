@@ -7,33 +7,40 @@ import java.util.List;
 public final class LivePanel {
     private static final String CLEAR_LINE = "\r\u001b[2K";
     private static final String CLEAR_BELOW = "\u001b[J";
+    private static final String TOP_LEFT = "\u001b[H";
 
     private final Screen screen;
     private int drawn;
+    private int widest;
 
     public LivePanel(Screen screen) {
         this.screen = screen;
     }
 
-    /** Replaces what was drawn before. Lines longer than the terminal are cut, or moving up would miscount. */
+    /** Replaces what was drawn before. Whatever exceeds the terminal is truncated, because the cursor could not return to the first line. */
     public void draw(List<String> lines) {
         if (!screen.live()) {
             return;
         }
         PrintWriter out = screen.out();
         StringBuilder text = new StringBuilder();
-        if (drawn > 0) {
+        TerminalSize size = screen.size().get();
+        if (drawn > size.panelRows() || (drawn > 0 && widest > size.panelColumns())) {
+            // The terminal has shrunk, and has wrapped or scrolled the last drawing.
+            text.append(TOP_LEFT);
+        } else if (drawn > 0) {
             text.append("\u001b[").append(drawn).append('A');
         }
-        for (String line : lines) {
-            text.append(CLEAR_LINE)
-                    .append(coloured(cut(line, screen.columns() - 1)))
-                    .append('\n');
+        drawn = Math.min(lines.size(), size.panelRows());
+        widest = 0;
+        for (String line : lines.subList(0, drawn)) {
+            String fitted = TextFit.truncate(line, size.panelColumns(), screen.unicode());
+            widest = Math.max(widest, fitted.length());
+            text.append(CLEAR_LINE).append(coloured(fitted)).append('\n');
         }
         text.append(CLEAR_BELOW);
         out.print(text);
         out.flush();
-        drawn = lines.size();
     }
 
     /** What comes next is printed below; the last drawing stays. */
@@ -44,10 +51,6 @@ public final class LivePanel {
     /** Takes the drawing away. */
     public void erase() {
         draw(List.of());
-    }
-
-    static String cut(String line, int width) {
-        return line.length() <= width ? line : line.substring(0, Math.max(0, width - 1)) + "…";
     }
 
     private String coloured(String line) {

@@ -11,16 +11,26 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * How far mirrors are, from one description after another and the times they were taken at. Rates are averages over the last few
  * descriptions. Nothing here waits or prints; not thread-safe.
  */
 public final class MirrorProgress {
-    private static final int TOPICS_SHOWN_MAX = 24;
+    private static final String CONNECTED = "connected";
+    private static final String FAILED = "FAILED";
+    private static final String UNKNOWN = "UNKNOWN";
     private static final String STOPPED = "STOPPED";
     private static final String NOT_APPLICABLE = "-";
-    private static final int BAR_WIDTH = 24;
+    /** Leaves room for a heading and an indent on a standard terminal. */
+    private static final TerminalSize EMBEDDED = new TerminalSize(74, 23);
+
+    /** Limits both the number of sources and the lines of each. */
+    private static final int SOURCE_LINES_MAX = 3;
+
+    private static final int ROWS_PER_SOURCE = 8;
+    private static final int SUMMARY_LINES_MAX = 2;
     /** Descriptions that a rate is averaged over. */
     private static final int WINDOW = 8;
 
@@ -35,11 +45,26 @@ public final class MirrorProgress {
             long lag,
             long bytes,
             String state,
-            boolean stopped) {}
+            boolean stopped,
+            Severity severity) {}
+
+    /** The worst comes first. */
+    private enum Severity {
+        FAILED,
+        STATE_UNKNOWN,
+        LAG_UNKNOWN,
+        LAG_KNOWN,
+        STOPPED
+    }
+
+    private static final Comparator<Line> WORST_FIRST = Comparator.comparing(Line::severity)
+            .thenComparing(Comparator.comparingLong(Line::lag).reversed())
+            .thenComparing(Line::key);
 
     private final boolean unicode;
     private final Deque<Sample> samples = new ArrayDeque<>();
     private List<MirrorDescription> mirrors = List.of();
+    private List<Line> topics = List.of();
 
     public MirrorProgress(boolean unicode) {
         this.unicode = unicode;
@@ -47,8 +72,9 @@ public final class MirrorProgress {
 
     public void onDescribed(List<MirrorDescription> described, long nowMs) {
         mirrors = List.copyOf(described);
+        topics = worstFirst();
         Map<String, Long> bytes = new TreeMap<>();
-        topics().forEach(line -> bytes.put(line.key(), line.bytes()));
+        topics.forEach(line -> bytes.put(line.key(), line.bytes()));
         samples.addLast(new Sample(nowMs, bytes));
         if (samples.size() > WINDOW) {
             samples.removeFirst();
@@ -63,14 +89,14 @@ public final class MirrorProgress {
     /** Bytes appended by mirrors since the server started; -1 when unknown. */
     public long bytes() {
         // what is stopped may no longer be counted by anyone
-        return sum(topics().stream()
+        return sum(topics.stream()
                 .filter(line -> !line.stopped() || line.bytes() >= 0)
                 .map(Line::bytes)
                 .toList());
     }
 
     public int partitions() {
-        return topics().stream().mapToInt(Line::partitions).sum();
+        return topics.stream().mapToInt(Line::partitions).sum();
     }
 
     private int count(String state) {
@@ -95,48 +121,95 @@ public final class MirrorProgress {
         return lines.isEmpty() ? -1 : total;
     }
 
-    /** A table with a bar for each topic: those that lag most first when there are too many, then a line with the sum. */
+    /** The panel as a part of other output. */
     public List<String> panel() {
-        List<Line> lines = topics();
-        List<Line> shown = lines;
-        if (lines.size() > TOPICS_SHOWN_MAX) {
-            shown = lines.stream()
-                    .sorted(Comparator.comparingDouble(Line::fraction).thenComparing(Line::key))
-                    .limit(TOPICS_SHOWN_MAX)
-                    .toList();
+        return panel(EMBEDDED);
+    }
+
+    /** As many topics as fit, the worst first, followed by the state of the sources and the totals. */
+    public List<String> panel(TerminalSize size) {
+        int width = size.panelColumns();
+        List<String> footer = sources(width, Math.max(1, Math.min(SOURCE_LINES_MAX, size.rows() / ROWS_PER_SOURCE)));
+        footer.addAll(TextFit.wrap(summary(), width, SUMMARY_LINES_MAX, unicode));
+        int room = size.panelRows() - footer.size() - 1;
+        int shown = topics.size() <= room ? topics.size() : Math.min(topics.size(), Math.max(1, room - 1));
+        List<TopicTable.Row> rows = topics.subList(0, shown).stream()
+                .map(line -> new TopicTable.Row(
+                        line.key(),
+                        line.partitions(),
+                        line.fraction(),
+                        line.records(),
+                        line.lag(),
+                        rate(line.key()),
+                        line.state(),
+                        line.stopped()))
+                .toList();
+        List<String> text = new ArrayList<>(TopicTable.lines(rows, width, unicode));
+        if (shown < topics.size()) {
+            text.add(omitted(topics.subList(shown, topics.size())));
         }
-        Table table = new Table("TOPIC", "PARTITIONS", "PROGRESS", "RECORDS", "LAG", "RATE", "STATE");
-        for (Line line : shown) {
-            table.row(
-                    line.key(),
-                    line.partitions(),
-                    line.stopped() ? NOT_APPLICABLE : Bar.of(line.fraction(), BAR_WIDTH, unicode),
-                    Numbers.count(line.records()),
-                    line.stopped() ? NOT_APPLICABLE : Numbers.count(line.lag()),
-                    line.stopped() ? NOT_APPLICABLE : Numbers.rate(rate(line.key())),
-                    line.state());
+        text.addAll(footer);
+        return text.stream()
+                .limit(size.panelRows())
+                .map(line -> TextFit.truncate(line, width, unicode))
+                .toList();
+    }
+
+    private static String omitted(List<Line> lines) {
+        long failed = lines.stream()
+                .filter(line -> line.severity() == Severity.FAILED)
+                .count();
+        return "... and " + Numbers.of(lines.size(), "more topic")
+                + (failed == 0 ? "" : ", " + Numbers.count(failed) + " of them FAILED");
+    }
+
+    private List<String> sources(int width, int limit) {
+        List<String> lines = new ArrayList<>();
+        List<MirrorDescription> sorted = mirrors.stream()
+                .sorted(Comparator.comparing(MirrorProgress::connected)
+                        .thenComparing(mirror -> status(mirror).startsWith(CONNECTED))
+                        .thenComparing(MirrorDescription::mirror))
+                .toList();
+        int shown = Math.min(sorted.size(), limit);
+        for (MirrorDescription mirror : sorted.subList(0, shown)) {
+            lines.addAll(TextFit.wrap("Source of " + mirror.mirror() + ": " + status(mirror), width, limit, unicode));
         }
-        List<String> text = new ArrayList<>(table.lines());
-        if (lines.size() > shown.size()) {
-            text.add("... and " + Numbers.of(lines.size() - shown.size(), "more topic"));
+        if (shown < sorted.size()) {
+            lines.add("... and " + Numbers.of(sorted.size() - shown, "more source")
+                    + (connected(sorted.get(shown)) ? ", all connected" : ""));
         }
-        text.add(summary());
-        return text;
+        return lines;
+    }
+
+    /** The summary, followed by the state of every source that has a problem. */
+    public String summaryWithSources() {
+        return summary()
+                + mirrors.stream()
+                        .filter(mirror -> !connected(mirror))
+                        .map(mirror -> TerminalText.escape("; source of " + mirror.mirror() + ": " + status(mirror)))
+                        .collect(Collectors.joining());
+    }
+
+    private static boolean connected(MirrorDescription mirror) {
+        return status(mirror).equals(CONNECTED);
+    }
+
+    private static String status(MirrorDescription mirror) {
+        return mirror.sourceStatus() == null ? "unknown" : mirror.sourceStatus();
     }
 
     /** One line for logs and for output that is no terminal. */
     public String summary() {
-        int topics = topics().size();
-        boolean stopped = topics > 0 && mirrored().isEmpty();
+        boolean stopped = !topics.isEmpty() && mirrored().isEmpty();
         return String.format(
                 Locale.ROOT,
                 "%s, %s, lag %s, %s mirrored, %s%s",
-                Numbers.of(topics, "topic"),
+                Numbers.of(topics.size(), "topic"),
                 Numbers.of(partitions(), "partition"),
                 stopped ? NOT_APPLICABLE : Numbers.count(lag()),
                 Numbers.bytes(bytes()),
                 stopped ? NOT_APPLICABLE : Numbers.rate(rate()),
-                mention("FAILED") + mention("UNKNOWN"));
+                mention(FAILED) + mention(UNKNOWN));
     }
 
     private String mention(String state) {
@@ -145,10 +218,10 @@ public final class MirrorProgress {
     }
 
     private List<Line> mirrored() {
-        return topics().stream().filter(line -> !line.stopped()).toList();
+        return topics.stream().filter(line -> !line.stopped()).toList();
     }
 
-    private List<Line> topics() {
+    private List<Line> worstFirst() {
         List<Line> lines = new ArrayList<>();
         for (MirrorDescription mirror : mirrors) {
             for (MirrorTopicDescription topic : mirror.topics()) {
@@ -156,7 +229,7 @@ public final class MirrorProgress {
                 lines.add(line(name, topic.partitions()));
             }
         }
-        lines.sort(Comparator.comparing(Line::key));
+        lines.sort(WORST_FIRST);
         return lines;
     }
 
@@ -191,23 +264,46 @@ public final class MirrorProgress {
         // rounding or a start offset that moves must not claim completion while records are missing
         double honest = lag > 0 ? Math.min(fraction, 0.999) : fraction;
         boolean allStopped = stopped > 0 && stopped == partitions.size();
+        Map<String, Integer> states = new TreeMap<>();
+        partitions.forEach(p -> states.merge(p.state(), 1, Integer::sum));
         return new Line(
-                name, partitions.size(), allStopped ? 1 : honest, all, lag, sum(bytes), state(partitions), allStopped);
+                name,
+                partitions.size(),
+                allStopped ? 1 : honest,
+                all,
+                lag,
+                sum(bytes),
+                state(states, partitions.size()),
+                allStopped,
+                allStopped ? Severity.STOPPED : severity(states, lag));
     }
 
-    /** The state of all, or the number of partitions in each. */
-    private static String state(List<MirrorPartitionDescription> partitions) {
-        Map<String, Integer> counts = new TreeMap<>();
-        partitions.forEach(p -> counts.merge(p.state(), 1, Integer::sum));
-        if (counts.size() <= 1) {
-            return counts.isEmpty()
-                    ? Numbers.UNKNOWN
-                    : counts.keySet().iterator().next();
+    private static Severity severity(Map<String, Integer> states, long lag) {
+        if (states.containsKey(FAILED)) {
+            return Severity.FAILED;
         }
-        StringBuilder text = new StringBuilder();
-        counts.forEach((state, count) ->
-                text.append(text.isEmpty() ? "" : " ").append(count).append(' ').append(state));
-        return text.toString();
+        if (states.containsKey(UNKNOWN)) {
+            return Severity.STATE_UNKNOWN;
+        }
+        return lag < 0 ? Severity.LAG_UNKNOWN : Severity.LAG_KNOWN;
+    }
+
+    /** The worst state, with the share of the partitions that are in it unless all are. */
+    private static String state(Map<String, Integer> states, int partitions) {
+        return states.keySet().stream()
+                .min(Comparator.comparingInt(MirrorProgress::rank))
+                .map(state -> states.size() == 1 ? state : states.get(state) + "/" + partitions + " " + state)
+                .orElse(Numbers.UNKNOWN);
+    }
+
+    private static int rank(String state) {
+        return switch (state) {
+            case FAILED -> 0;
+            case UNKNOWN -> 1;
+            case "MIRRORING" -> 3;
+            case STOPPED -> 4;
+            default -> 2;
+        };
     }
 
     private double rate(String key) {

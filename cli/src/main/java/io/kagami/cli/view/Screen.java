@@ -5,33 +5,41 @@ import java.io.FileOutputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.function.Supplier;
 
 /**
- * Where the shell prints.
+ * Where the CLI prints.
  *
  * @param out what was asked for
  * @param err everything else
  * @param live out is a terminal that understands cursor movement
- * @param columns width of that terminal
+ * @param size the current size of that terminal
  * @param unicode block characters may be used
  * @param colour colours may be used
  */
-public record Screen(PrintWriter out, PrintWriter err, boolean live, int columns, boolean unicode, boolean colour) {
-    private static final int COLUMNS_MIN = 40;
-    private static final int COLUMNS_MAX = 400;
+public record Screen(
+        PrintWriter out, PrintWriter err, boolean live, Supplier<TerminalSize> size, boolean unicode, boolean colour) {
+    /** A screen of a fixed width and the standard height. */
+    public Screen(PrintWriter out, PrintWriter err, boolean live, int columns, boolean unicode, boolean colour) {
+        this(out, err, live, () -> new TerminalSize(columns, TerminalSize.STANDARD.rows()), unicode, colour);
+    }
 
     /** The process's own streams; what the start script found out about the terminal comes as system properties. */
     public static Screen ofProcess() {
         boolean live = Boolean.getBoolean("kagami.terminal");
-        int columns = Math.min(COLUMNS_MAX, Math.max(COLUMNS_MIN, Integer.getInteger("kagami.columns", 80)));
+        Supplier<TerminalSize> size = live ? new SttySize() : () -> TerminalSize.STANDARD;
         boolean unicode = Boolean.parseBoolean(System.getProperty("kagami.unicode", "true"));
         boolean colour = live && System.getenv("NO_COLOR") == null;
-        return new Screen(writer(FileDescriptor.out), writer(FileDescriptor.err), live, columns, unicode, colour);
+        return new Screen(writer(FileDescriptor.out), writer(FileDescriptor.err), live, size, unicode, colour);
     }
 
     /** Plain text into given writers. */
     public static Screen plain(PrintWriter out, PrintWriter err) {
         return new Screen(out, err, false, 80, true, false);
+    }
+
+    public int columns() {
+        return size.get().columns();
     }
 
     /** Text in bold where colours are allowed. */

@@ -152,21 +152,112 @@ class ViewTest {
         MirrorProgress progress = new MirrorProgress(false);
         progress.onDescribed(List.of(mirror("m", topic("t", at(1, 5, 5, 7), in("UNKNOWN", -1, -1, -1)))), 0);
         assertThat(progress.summary()).contains("lag ?").endsWith(", 1 partition UNKNOWN");
-        assertThat(progress.panel().get(1)).endsWith("1 MIRRORING 1 UNKNOWN").doesNotContain("#");
+        assertThat(progress.panel().get(1)).endsWith("1/2 UNKNOWN").doesNotContain("#");
     }
 
     @Test
-    void manyTopicsAreCutToTheSlowest() {
+    void theWorstTopicsComeFirst() {
         MirrorProgress progress = new MirrorProgress(false);
-        List<MirrorTopicDescription> topics = new ArrayList<>();
-        for (int i = 0; i < 100; i++) {
-            topics.add(topic(String.format("t%02d", i), at(0, 100, i, i)));
+        progress.onDescribed(
+                List.of(mirror(
+                        "m",
+                        topic("a-stopped", in("STOPPED", -1, 5, -1)),
+                        topic("b-current", at(0, 5, 5, 1)),
+                        topic("c-small-lag", at(0, 10, 0, 1)),
+                        topic("d-large-lag", at(0, 9_000, 8_000, 1)),
+                        topic("e-unknown-lag", at(0, -1, 5, 1)),
+                        topic("f-unknown", in("UNKNOWN", -1, -1, -1)),
+                        topic("g-failed", at(1, 5, 5, 1), in("FAILED", 5, 5, 0)))),
+                0);
+        List<String> panel = progress.panel(TerminalSize.STANDARD);
+        assertThat(panel.subList(1, 8))
+                .extracting(line -> line.charAt(0))
+                .containsExactly('g', 'f', 'e', 'd', 'c', 'b', 'a');
+        assertThat(panel.get(1)).endsWith("1/2 FAILED");
+    }
+
+    @Test
+    void aStandardTerminalShowsNamesLagAndStateAndCountsTheOtherTopics() {
+        List<String> panel = crowded(100).panel(TerminalSize.STANDARD);
+        assertThat(panel).hasSize(23).contains("... and 82 more topics, 32 of them FAILED", "Source of m: connected");
+        assertThat(panel.get(1))
+                .startsWith("company.")
+                .contains("-98 ", "999,999,902")
+                .endsWith("FAILED");
+        assertThat(crowded(100).panel(new TerminalSize(200, 110)))
+                .noneMatch(line -> line.contains("more topic") || line.contains("~"));
+    }
+
+    @Property(seed = "1", tries = 100)
+    void thePanelFitsEveryTerminal(
+            @ForAll @IntRange(min = 1, max = 200) int columns,
+            @ForAll @IntRange(min = 1, max = 40) int rows,
+            @ForAll @IntRange(max = 40) int topics) {
+        TerminalSize size = new TerminalSize(columns, rows);
+        List<String> panel = crowded(topics).panel(size);
+        assertThat(panel)
+                .hasSizeLessThanOrEqualTo(size.panelRows())
+                .allMatch(line -> line.length() <= size.panelColumns());
+        if (columns >= 40 && rows >= 8) {
+            long shown = panel.stream()
+                    .filter(line -> line.matches("co.* (FAILED|MIRRORING)"))
+                    .count();
+            assertThat(shown == topics
+                            || panel.stream()
+                                    .anyMatch(line -> line.startsWith("... and " + (topics - shown) + " more")))
+                    .as("%s", panel)
+                    .isTrue();
         }
-        progress.onDescribed(List.of(mirror("m", topics.toArray(MirrorTopicDescription[]::new))), 0);
-        List<String> panel = progress.panel();
-        assertThat(panel).hasSize(1 + 24 + 2);
-        assertThat(panel.get(1)).startsWith("t00");
-        assertThat(panel).contains("... and 76 more topics");
+    }
+
+    @Test
+    void sourcesWithProblemsComeFirstAndTheirTextIsEscaped() {
+        List<MirrorDescription> mirrors = new ArrayList<>(List.of(mirror("a"), mirror("b"), mirror("c"), mirror("d")));
+        mirrors.add(new MirrorDescription("z", (short) 0, null, "id", "k:9092", "no connection\u001b[2J", List.of()));
+        MirrorProgress progress = new MirrorProgress(true);
+        progress.onDescribed(mirrors, 0);
+        assertThat(progress.panel(TerminalSize.STANDARD))
+                .containsSequence(
+                        "Source of z: no connection\\u001b[2J",
+                        "Source of a: connected",
+                        "Source of b: connected",
+                        "... and 2 more sources, all connected");
+        assertThat(progress.summaryWithSources())
+                .isEqualTo(progress.summary() + "; source of z: no connection\\u001b[2J");
+    }
+
+    @Test
+    void aTerminalWithoutASizeIsNotZeroColumnsWide() {
+        assertThat(TerminalSize.parse("50 132\n")).contains(new TerminalSize(132, 50));
+        assertThat(TerminalSize.parse("0 0\n")).isEmpty();
+        assertThat(TerminalSize.parse("stty: not a tty\n")).isEmpty();
+    }
+
+    @Test
+    void aPanelStartsAtTheTopAfterTheTerminalHasShrunk() {
+        StringWriter text = new StringWriter();
+        TerminalSize[] size = {TerminalSize.STANDARD};
+        LivePanel panel = new LivePanel(
+                new Screen(new PrintWriter(text), new PrintWriter(text), true, () -> size[0], false, false));
+        panel.draw(List.of("first line", "second"));
+        size[0] = new TerminalSize(6, 2);
+        text.getBuffer().setLength(0);
+        panel.draw(List.of("first line", "second"));
+        assertThat(text.toString()).isEqualTo("\u001b[H\r\u001b[2Kfirs~\n\u001b[J");
+    }
+
+    /** Topics with long names and large numbers, of which every second one has failed. */
+    private static MirrorProgress crowded(int count) {
+        MirrorTopicDescription[] topics = new MirrorTopicDescription[count];
+        for (int i = 0; i < count; i++) {
+            long lag = 999_999_804 + i;
+            topics[i] = topic(
+                    "company.division.application.events.version-" + i,
+                    in(i % 2 == 0 ? "FAILED" : "MIRRORING", lag + 5, 5, lag));
+        }
+        MirrorProgress progress = new MirrorProgress(false);
+        progress.onDescribed(List.of(mirror("m", topics)), 0);
+        return progress;
     }
 
     @Test
