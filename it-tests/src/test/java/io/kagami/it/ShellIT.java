@@ -153,6 +153,18 @@ class ShellIT {
     }
 
     @Test
+    void ctrlCDoesNotEndTheShellOnADumbTerminal() {
+        try (Tmux terminal = bash(TestDirs.fresh("shell-dumb"))) {
+            terminal.enter("TERM=dumb kagami shell --command-config '" + config + "'")
+                    .awaitLine(PROMPT);
+            terminal.enter("mirrors --describe --mirror prod --watch").awaitText("40 topics, 40 partitions");
+            terminal.press("C-c").awaitText("^C" + PROMPT);
+            terminal.type("unfinished").awaitText("unfinished").press("C-c").awaitText("unfinished^C" + PROMPT);
+            terminal.enter("mirrors --list").awaitText("SOURCE-CLUSTER-ID");
+        }
+    }
+
+    @Test
     void ctrlCCancelsCommandsAndNeverEndsTheShell() {
         try (Tmux terminal = bash(TestDirs.fresh("shell-cancel"));
                 Operator operator = new Operator(kagami);

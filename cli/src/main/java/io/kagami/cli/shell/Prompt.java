@@ -7,6 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.jline.reader.Candidate;
 import org.jline.reader.EndOfFileException;
 import org.jline.reader.LineReader;
@@ -16,9 +18,14 @@ import org.jline.reader.UserInterruptException;
 import org.jline.reader.impl.history.DefaultHistory;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
+import org.jline.terminal.impl.DumbTerminal;
+import org.jline.utils.Signals;
 
 /** Reads commands from the terminal, with line editing, history and completion. */
 public final class Prompt implements AutoCloseable {
+    /** Held in a field because an unreferenced logger loses its level. */
+    private static final Logger JLINE_LOG = Logger.getLogger("org.jline");
+
     private final Terminal terminal;
     private final LineReader reader;
     private final CommandHistory history;
@@ -27,6 +34,8 @@ public final class Prompt implements AutoCloseable {
     /** @param onInterrupt called for a Ctrl-C outside the prompt */
     public Prompt(CommandHistory history, Completions completions, Runnable onInterrupt) throws IOException {
         this.history = history;
+        // JLine warns if it cannot unpack its native library, although it then works with stty.
+        JLINE_LOG.setLevel(Level.SEVERE);
         terminal = TerminalBuilder.builder()
                 .system(true)
                 .providers("jni,exec")
@@ -36,6 +45,10 @@ public final class Prompt implements AutoCloseable {
                 .graphemeCluster(false)
                 .build();
         terminal.handle(Terminal.Signal.INT, signal -> onInterrupt.run());
+        if (terminal instanceof DumbTerminal) {
+            // Without a handler of the process, which this kind of terminal does not install, Ctrl-C would end the JVM.
+            Signals.register("INT", () -> terminal.raise(Terminal.Signal.INT));
+        }
         reader = LineReaderBuilder.builder()
                 .appName("kagami")
                 .terminal(terminal)

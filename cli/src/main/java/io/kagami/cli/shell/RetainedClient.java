@@ -10,9 +10,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
-import java.util.Set;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -20,7 +21,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 /** A client whose connections stay open when a command closes them, so that the next command need not authenticate again. Thread-safe. */
 public final class RetainedClient implements ClusterClient {
     private final Supplier<ClusterClient> factory;
-    private final Set<CompletableFuture<?>> pending = ConcurrentHashMap.newKeySet();
+    private final Queue<CompletableFuture<?>> pending = new ConcurrentLinkedQueue<>();
     /** At most one connection per broker that a command has returned. */
     private final Map<Integer, Connection> idle = new ConcurrentHashMap<>();
 
@@ -106,8 +107,8 @@ public final class RetainedClient implements ClusterClient {
     }
 
     private <T> CompletableFuture<T> track(CompletableFuture<T> request) {
+        pending.removeIf(CompletableFuture::isDone);
         pending.add(request);
-        request.whenComplete((response, error) -> pending.remove(request));
         return request;
     }
 

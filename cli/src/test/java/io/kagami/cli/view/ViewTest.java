@@ -250,7 +250,7 @@ class ViewTest {
     private static MirrorProgress crowded(int count) {
         MirrorTopicDescription[] topics = new MirrorTopicDescription[count];
         for (int i = 0; i < count; i++) {
-            long lag = 999_999_804 + i;
+            long lag = 999_999_804L + i;
             topics[i] = topic(
                     "company.division.application.events.version-" + i,
                     in(i % 2 == 0 ? "FAILED" : "MIRRORING", lag + 5, 5, lag));
