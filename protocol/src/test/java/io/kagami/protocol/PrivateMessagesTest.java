@@ -1,5 +1,7 @@
 package io.kagami.protocol;
 
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -123,7 +125,13 @@ class PrivateMessagesTest {
         return ServerCodec.decode(frame, 0);
     }
 
-    private Object sample(Type type) throws ReflectiveOperationException {
+    @Test
+ void aPrintedPlanHasNoConfigValues() {
+ MirrorTopicsRequest start = new MirrorTopicsRequest("m", List.of(), List.of(), List.of());
+ assertThat(new PlanClusterMirrorRequest(start, Map.of("ssl.key.password", "hunter2")).toString()).contains("ssl.key.password").doesNotContain("hunter2");
+ }
+
+ private Object sample(Type type) throws ReflectiveOperationException {
         if (type == ByteBuffer.class) {
             byte[] bytes = new byte[random.nextInt(300)];
             random.nextBytes(bytes);
@@ -162,7 +170,10 @@ class PrivateMessagesTest {
         if (type == long.class) {
             return random.nextLong();
         }
-        RecordComponent[] components = ((Class<?>) type).getRecordComponents();
+        if (type instanceof Class<?> plain && plain.isEnum()) {
+ return plain.getEnumConstants()[random.nextInt(plain.getEnumConstants().length)];
+ }
+ RecordComponent[] components = ((Class<?>) type).getRecordComponents();
         Object[] values = new Object[components.length];
         Class<?>[] types = new Class<?>[components.length];
         for (int i = 0; i < components.length; i++) {
