@@ -19,6 +19,7 @@ import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.runtime.RunningMirrors;
 import io.kagami.mirror.status.MirrorPeer;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.PrivateApi;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
@@ -191,6 +192,11 @@ public final class BrokerMirrors implements AutoCloseable {
             }
         }
         return CompletableFuture.allOf(releases.toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Describes a mirror and its partitions, wherever its coordinator is. */
+    public CompletionStage<MirrorDescription> describe(String mirror) {
+        return engine.describe(mirror, true);
     }
 
     /** Durable phase of a partition; null when none is known. */
