@@ -1,6 +1,7 @@
 package io.kagami.broker.metrics;
 
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.Leaderless;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationPolicy;
 import io.kagami.broker.core.cluster.TopicImage;
@@ -27,6 +28,7 @@ public final class ClusterHealth {
             return troubles;
         }
         List<String> offline = new ArrayList<>();
+        List<PartitionImage> leaderless = new ArrayList<>();
         List<String> underMinIsr = new ArrayList<>();
         List<String> unreplicated = new ArrayList<>();
         for (TopicImage topic : image.topics().values()) {
@@ -36,6 +38,7 @@ public final class ClusterHealth {
                 PartitionImage partition = topic.partition(number);
                 if (PartitionCounts.isOffline(partition)) {
                     offline.add(topic.name() + "-" + number);
+                    leaderless.add(partition);
                 } else if (PartitionCounts.isUnderMinIsr(partition, policy)) {
                     underMinIsr.add(topic.name() + "-" + number);
                 }
@@ -47,6 +50,10 @@ public final class ClusterHealth {
             }
         }
         add(troubles, "partitions without a leader", offline);
+        String remedy = Leaderless.remedy(leaderless, image.brokers());
+        if (!remedy.isEmpty()) {
+            troubles.add("these partitions are waiting for a node. " + remedy);
+        }
         add(troubles, "partitions below min.insync.replicas", underMinIsr);
         add(troubles, "topics with only one replica", unreplicated);
         return troubles;
