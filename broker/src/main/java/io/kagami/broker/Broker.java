@@ -56,6 +56,11 @@ import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.quota.ClientQuotas;
+import io.kagami.broker.config.StatusPageAccess;
+import io.kagami.broker.status.ClusterStatus;
+import io.kagami.broker.status.StatusPage;
+import io.kagami.mirror.MirrorSpec;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.broker.time.AwakeTime;
 import io.kagami.broker.time.Clocks;
 import io.kagami.broker.time.SettledClock;
@@ -140,6 +145,7 @@ public final class Broker implements AutoCloseable {
     private PartitionTable partitions;
     private volatile LogDirectory dataDirectories;
     private volatile GroupApis coordinators;
+    private volatile BrokerMirrors runningMirrors;
 
     private Broker(BrokerConfig config, InstantSource clock, BiConsumer<String, Throwable> fatal) {
         this.config = config;
@@ -312,11 +318,17 @@ public final class Broker implements AutoCloseable {
                             each.name(), each.address().host(), each.address().port()));
         }
         if (config.metricsListener() != null) {
-            ScrapeServer scrape = begun("metrics", new ScrapeServer(registry::scrape, this::missing, this::troubles));
+            StatusPage page = begun(
+                    "status page",
+                    new StatusPage(
+                            StatusPageAccess.of(config), new PageSource(), clock, () -> System.nanoTime() / 1_000_000));
+            ScrapeServer scrape =
+                    begun("metrics", new ScrapeServer(registry::scrape, this::missing, this::troubles, page));
             metricsAddress = scrape.start(
                     server.io(),
                     config.metricsListener().host(),
                     config.metricsListener().port());
+            page.startSampling(server.io(), metricsAddress.getAddress());
         }
     }
 
@@ -418,6 +430,7 @@ public final class Broker implements AutoCloseable {
                         this::topicDefault,
                         partitions.cleaning(),
                         new MirrorAclsPort(securityWriter, security.authorizer())));
+        runningMirrors = mirrors;
         partitions.phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
         groups.openTransactions();
@@ -570,6 +583,27 @@ public final class Broker implements AutoCloseable {
             }
         }
         return troubles;
+    }
+
+    /** The listener opens first, so the page is also requested while the other parts do not exist yet. */
+    private final class PageSource implements StatusPage.Source {
+        @Override
+        public ClusterStatus cluster() {
+            String reason = missing.get();
+            return reason == null
+                    ? ClusterStatus.of(config.nodeId(), cluster.image(), cluster.quorum(), troubles())
+                    : ClusterStatus.notReady(config.nodeId(), reason);
+        }
+
+        @Override
+        public Map<String, MirrorSpec> mirrors() {
+            return missing.get() == null ? cluster.image().mirrors() : Map.of();
+        }
+
+        @Override
+        public CompletionStage<MirrorDescription> describe(String mirror) {
+            return runningMirrors.describe(mirror);
+        }
     }
 
     /** Real addresses by listener name. */

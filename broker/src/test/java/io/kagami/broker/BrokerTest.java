@@ -506,6 +506,7 @@ class BrokerTest {
         assertThat(get("/health/live").statusCode()).isEqualTo(200);
         assertThat(get("/health/ready").statusCode()).isEqualTo(200);
         assertThat(get("/nothing").statusCode()).isEqualTo(404);
+        assertThat(get("/").body()).contains("No mirrors", "1 (this node)", ">Active<");
         assertThat(get("/metrics").body())
                 .contains("kagami_partitions{mode=\"writable\"} 3.0")
                 .contains("kagami_requests_seconds_count{api=\"CreateTopics\"} 1")

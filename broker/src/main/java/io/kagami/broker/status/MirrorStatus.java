@@ -1,0 +1,162 @@
+package io.kagami.broker.status;
+
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * What the page says about one mirror.
+ *
+ * @param source the state of the connection to the source
+ * @param notes what else an operator should know
+ * @param topics worst first; null if the mirror could not be described
+ */
+record MirrorStatus(
+        String name,
+        String bootstrapServers,
+        Label verdict,
+        Label source,
+        List<String> notes,
+        Lag records,
+        Lag millis,
+        List<TopicStatus> topics,
+        List<Failure> failures,
+        List<MirrorSync> syncs) {
+    private static final String CONNECTED = "connected";
+    private static final String CONNECTING = "connecting";
+    private static final Label UNKNOWN = new Label("Unknown", Severity.WARNING);
+
+    record Label(String text, Severity severity) {}
+
+    /** A FAILED partition. */
+    record Failure(String topic, int partition, boolean retrying, String attempts, String error) {}
+
+    static MirrorStatus unknown(String name, String bootstrapServers, String reason) {
+        return new MirrorStatus(
+                name,
+                bootstrapServers,
+                UNKNOWN,
+                UNKNOWN,
+                List.of(reason),
+                Lag.UNKNOWN,
+                Lag.UNKNOWN,
+                null,
+                List.of(),
+                List.of());
+    }
+
+    /** @param outdated why the description is not current, or null if it is */
+    static MirrorStatus of(MirrorDescription mirror, String outdated) {
+        List<MirrorPartitionDescription> partitions = partitions(mirror);
+        List<TopicStatus> topics = mirror.topics().stream()
+                .map(TopicStatus::of)
+                .sorted(TopicStatus.WORST_FIRST)
+                .toList();
+        List<String> notes = notes(mirror, outdated);
+        Label source = source(mirror.sourceStatus());
+        Lag records = Lag.records(partitions);
+        return new MirrorStatus(
+                mirror.mirror(),
+                mirror.sourceBootstrapServers(),
+                outdated == null ? verdict(topics, source, records, notes) : new Label("Outdated", Severity.WARNING),
+                source,
+                notes,
+                records,
+                Lag.millis(partitions),
+                topics,
+                failures(mirror),
+                mirror.syncs());
+    }
+
+    static List<MirrorPartitionDescription> partitions(MirrorDescription mirror) {
+        return mirror.topics().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .toList();
+    }
+
+    private static Label source(String status) {
+        if (status.startsWith(CONNECTED)) {
+            return new Label("Connected", Severity.OK);
+        }
+        return status.startsWith(CONNECTING)
+                ? new Label("Connecting", Severity.WARNING)
+                : new Label("Unavailable", Severity.ERROR);
+    }
+
+    private static Label verdict(List<TopicStatus> topics, Label source, Lag records, List<String> notes) {
+        Severity worst = topics.isEmpty() ? Severity.OK : topics.get(0).severity();
+        if (worst == Severity.ERROR) {
+            return new Label("Failed partitions", worst);
+        }
+        if (worst == Severity.INACTIVE) {
+            return new Label("Stopped", worst);
+        }
+        if (source.severity() == Severity.ERROR) {
+            return new Label("Source unavailable", Severity.ERROR);
+        }
+        if (topics.isEmpty()) {
+            return new Label("No topics", Severity.INACTIVE);
+        }
+        if (worst == Severity.WARNING || source.severity() == Severity.WARNING || !notes.isEmpty()) {
+            return new Label("Needs attention", Severity.WARNING);
+        }
+        return new Label(records.value() == 0 ? "Caught up" : "Mirroring", Severity.OK);
+    }
+
+    private static List<String> notes(MirrorDescription mirror, String outdated) {
+        List<String> notes = new ArrayList<>();
+        if (outdated != null) {
+            notes.add(outdated);
+        }
+        String status = mirror.sourceStatus();
+        if (!status.equals(CONNECTED) && !status.equals(CONNECTING)) {
+            notes.add(status.replaceFirst("^" + CONNECTED + "; ", ""));
+        }
+        for (MirrorSync sync : mirror.syncs()) {
+            String subject = "Sync of " + sync.name() + ": ";
+            if (sync.errorMessage() != null) {
+                notes.add(subject + sync.errorMessage());
+            }
+            for (String note : sync.notes()) {
+                if (sync.name().equals("drain")) {
+                    notes.add("Draining: " + note);
+                } else if ((sync.state().equals("CONFIG_HELD") || note.startsWith("differs: "))
+                        && !status.contains(note)) {
+                    notes.add(subject + note);
+                }
+            }
+        }
+        String losses = mirror.losses().stream()
+                .filter(loss -> loss.entries() > 0)
+                .map(loss -> loss.entries() + " " + loss.kind())
+                .collect(Collectors.joining(", "));
+        if (!losses.isEmpty()) {
+            notes.add("The loss ledger has entries (" + losses + "). Run kagami ledger --mirror " + mirror.mirror());
+        }
+        return notes;
+    }
+
+    /** Those that need an operator come before those that are still being retried. */
+    private static List<Failure> failures(MirrorDescription mirror) {
+        List<Failure> failures = new ArrayList<>();
+        for (MirrorTopicDescription topic : mirror.topics()) {
+            for (MirrorPartitionDescription partition : topic.partitions()) {
+                if (partition.state().equals(TopicStatus.FAILED)) {
+                    int attempt = partition.retryAttempt();
+                    failures.add(new Failure(
+                            topic.topic(),
+                            partition.partition(),
+                            attempt >= 0,
+                            attempt < 0 ? "NonRetryable" : attempt + "/" + mirror.retryAttemptsMax(),
+                            partition.errorMessage() == null ? "" : partition.errorMessage()));
+                }
+            }
+        }
+        failures.sort((a, b) -> Boolean.compare(a.retrying(), b.retrying()));
+        return failures;
+    }
+}
