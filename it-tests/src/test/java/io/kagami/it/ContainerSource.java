@@ -1,21 +1,20 @@
 package io.kagami.it;
 
+import io.kagami.cli.demo.KafkaJars;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.testcontainers.DockerClientFactory;
-import org.testcontainers.containers.Container;
 import org.testcontainers.kafka.KafkaContainer;
 
 /** The second kind of source: Apache Kafka's own image. One broker; versions from 3.7 on, older ones have no such image. */
 final class ContainerSource implements SourceKafka {
-    private static final Map<String, String> TOOLS = Map.of(
-            "org.apache.kafka.tools.DumpLogSegments", "kafka-dump-log.sh",
-            "org.apache.kafka.tools.consumer.ConsoleConsumer", "kafka-console-consumer.sh");
+    private static final Path LOGGING = Checkout.root().resolve("cli/src/main/resources/kafka");
+    private static final int KAFKA_PORT = 9092;
 
     private final Spec spec;
     private final KafkaContainer container;
@@ -23,6 +22,8 @@ final class ContainerSource implements SourceKafka {
     ContainerSource(Spec spec) {
         this.spec = spec;
         this.container = new KafkaContainer("apache/kafka:" + spec.version());
+        // The engine would map another port after each restart.
+        container.setPortBindings(List.of(Ports.free() + ":" + KAFKA_PORT));
         container.withEnv("KAFKA_HEAP_OPTS", "-Xmx" + spec.heap());
         spec.props()
                 .forEach((key, value) ->
@@ -76,23 +77,24 @@ final class ContainerSource implements SourceKafka {
                 .exec();
     }
 
+    /** Runs on the host, because the arguments name the host's files and ports. */
     @Override
     public int runTool(String mainClass, List<String> args, Path stdout) {
-        List<String> command = new ArrayList<>();
-        command.add("/opt/kafka/bin/" + TOOLS.getOrDefault(mainClass, "kafka-run-class.sh"));
-        if (!TOOLS.containsKey(mainClass)) {
-            command.add(mainClass);
-        }
+        List<String> command = new ArrayList<>(List.of(
+                "-Xmx512m",
+                "-Dlog4j.configuration=" + LOGGING.resolve("log4j-tool.properties").toUri(),
+                "-Dlog4j2.configurationFile=" + LOGGING.resolve("log4j2-tool.properties"),
+                "-cp",
+                String.join(File.pathSeparator, KafkaJars.classPath(spec.version(), Announce::say)),
+                mainClass));
         command.addAll(args);
+        Cli.Result result = Cli.run(Path.of(System.getProperty("java.home"), "bin/java").toString(), command);
         try {
-            Container.ExecResult result = container.execInContainer(command.toArray(String[]::new));
-            Files.writeString(stdout, result.getStdout());
-            return result.getExitCode();
+            Files.writeString(stdout, result.out());
+            Files.writeString(stdout.resolveSibling(stdout.getFileName() + ".err"), result.err());
+            return result.exitCode();
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot run " + mainClass, e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while " + mainClass + " ran", e);
+            throw new UncheckedIOException("cannot write the output of " + mainClass, e);
         }
     }
 

@@ -27,8 +27,17 @@ class DockerFilesTest {
         BrokerConfig config = BrokerConfig.load(DOCKER.resolve("kagami.properties"), List.of());
         assertThat(config.listeners()).extracting(BrokerConfig.Listener::name).containsExactly("HOST", "NETWORK");
         assertThat(config.advertised().get("NETWORK").host()).isEqualTo("kagami");
-        assertThat(matches("prometheus.yml", "targets: \\[\"kagami:(\\d+)\"]"))
+        assertThat(matches("Dockerfile", "^EXPOSE \\d+ (\\d+)"))
                 .containsExactly(String.valueOf(config.metricsListener().port()));
+    }
+
+    @Test
+    void prometheusScrapesEveryNode() {
+        String port = matches("compose.yaml", "KAFKA_METRICS_LISTENER: \\S+:(\\d+)").get(0);
+        List<String> nodes = matches("compose.yaml", "^  (kagami\\d):");
+        assertThat(nodes).hasSize(3);
+        assertThat(matches("prometheus.yml", "(kagami\\d:\\d+)"))
+                .isEqualTo(nodes.stream().map(node -> node + ":" + port).toList());
     }
 
     @Test
@@ -40,7 +49,7 @@ class DockerFilesTest {
                 .isNotEmpty()
                 .allSatisfy(file -> assertThat(DOCKER.resolve(file)).exists());
         assertThat(matches("compose.yaml", "- \"([^\"]+:\\d+:\\d+)\""))
-                .hasSize(3)
+                .hasSize(9)
                 .allMatch(p -> p.startsWith("127.0.0.1:"));
         assertThat(matches("compose.yaml", "^(\\t)")).isEmpty();
     }
@@ -50,7 +59,11 @@ class DockerFilesTest {
         List<String> copied = matches("Dockerfile", "^COPY (?:--from=build /src/)?(\\S+) /");
         assertThat(copied).contains("cli/target/kagami", "docker/kagami.properties");
         assertThat(Files.exists(DOCKER.resolve("kagami.properties"))).isTrue();
-        assertThat(matches("Dockerfile", "^ENTRYPOINT \\[\"/opt/kagami/bin/(\\w+)\""))
-                .containsExactly("kagami");
+        assertThat(matches("Dockerfile", "^ENTRYPOINT \\[\"/(\\S+)\"]"))
+                .singleElement()
+                .satisfies(script -> assertThat(copied).contains("docker/" + script));
+        assertThat(matches("compose.yaml", "test: \\[\"CMD\", \"/(\\S+)\"]"))
+                .singleElement()
+                .satisfies(script -> assertThat(copied).contains("docker/" + script));
     }
 }
