@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
  *
  * @param source the state of the connection to the source
  * @param notes what else an operator should know
+ * @param differences between source and destination; many are intended, so they do not affect the verdict
  * @param topics worst first; null if the mirror could not be described
  */
 record MirrorStatus(
@@ -21,6 +22,7 @@ record MirrorStatus(
         Label verdict,
         Label source,
         List<String> notes,
+        List<String> differences,
         Lag records,
         Lag millis,
         List<TopicStatus> topics,
@@ -28,6 +30,7 @@ record MirrorStatus(
         List<MirrorSync> syncs) {
     private static final String CONNECTED = "connected";
     private static final String CONNECTING = "connecting";
+    private static final String DIFFERS = "differs: ";
     private static final Label UNKNOWN = new Label("Unknown", Severity.WARNING);
 
     record Label(String text, Severity severity) {}
@@ -42,6 +45,7 @@ record MirrorStatus(
                 UNKNOWN,
                 UNKNOWN,
                 List.of(reason),
+                List.of(),
                 Lag.UNKNOWN,
                 Lag.UNKNOWN,
                 null,
@@ -65,6 +69,7 @@ record MirrorStatus(
                 outdated == null ? verdict(topics, source, records, notes) : new Label("Outdated", Severity.WARNING),
                 source,
                 notes,
+                differences(mirror),
                 records,
                 Lag.millis(partitions),
                 topics,
@@ -124,8 +129,7 @@ record MirrorStatus(
             for (String note : sync.notes()) {
                 if (sync.name().equals("drain")) {
                     notes.add("Draining: " + note);
-                } else if ((sync.state().equals("CONFIG_HELD") || note.startsWith("differs: "))
-                        && !status.contains(note)) {
+                } else if (sync.state().equals("CONFIG_HELD") && !note.startsWith(DIFFERS) && !status.contains(note)) {
                     notes.add(subject + note);
                 }
             }
@@ -138,6 +142,14 @@ record MirrorStatus(
             notes.add("The loss ledger has entries (" + losses + "). Run kagami ledger --mirror " + mirror.mirror());
         }
         return notes;
+    }
+
+    private static List<String> differences(MirrorDescription mirror) {
+        return mirror.syncs().stream()
+                .flatMap(sync -> sync.notes().stream()
+                        .filter(note -> note.startsWith(DIFFERS))
+                        .map(note -> "Difference in " + sync.name() + ": " + note.substring(DIFFERS.length())))
+                .toList();
     }
 
     /** Those that need an operator come before those that are still being retried. */

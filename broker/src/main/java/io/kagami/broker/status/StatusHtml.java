@@ -74,7 +74,7 @@ final class StatusHtml {
             if (!cluster.hasQuorum()) {
                 note(Severity.ERROR, "This node has no metadata quorum, so its view of the cluster may be out of date.");
             }
-            notes(cluster.troubles());
+            notes(Severity.WARNING, cluster.troubles());
             if (mirrors.isEmpty()) {
                 html.add("<section><h2>No mirrors</h2><p>Create one with <code>kagami mirrors --create</code>.</p></section>\n");
             }
@@ -88,10 +88,10 @@ final class StatusHtml {
         html.add("<p class=\"note {}\">{}</p>\n", severity.cssClass(), text);
     }
 
-    private void notes(List<String> notes) {
-        notes.stream().limit(NOTES_MAX).forEach(note -> note(Severity.WARNING, note));
+    private void notes(Severity severity, List<String> notes) {
+        notes.stream().limit(NOTES_MAX).forEach(note -> note(severity, note));
         if (notes.size() > NOTES_MAX) {
-            note(Severity.WARNING, "and " + Figures.count(notes.size() - NOTES_MAX) + " more");
+            note(severity, "and " + Figures.count(notes.size() - NOTES_MAX) + " more");
         }
     }
 
@@ -103,7 +103,7 @@ final class StatusHtml {
         html.add("<section><div class=\"title\"><h2>{}</h2>", mirror.name());
         badge(mirror.verdict());
         html.add("<p>from {}</p></div>\n", mirror.bootstrapServers());
-        notes(mirror.notes());
+        notes(Severity.WARNING, mirror.notes());
         html.add("<div class=\"overview\"><dl>");
         Label source = mirror.source();
         html.add("<div><dt>Source</dt><dd class=\"{}\">{}</dd></div>", source.severity().cssClass(), source.text());
@@ -114,6 +114,7 @@ final class StatusHtml {
         chart(chart);
         html.add("</div>\n");
         syncs(mirror.syncs());
+        notes(Severity.INACTIVE, mirror.differences());
         if (!mirror.failures().isEmpty()) {
             failures(mirror);
         }
@@ -151,7 +152,7 @@ final class StatusHtml {
     private void syncs(List<MirrorSync> syncs) {
         html.add("<p class=\"syncs\">");
         for (MirrorSync sync : syncs) {
-            if (!sync.name().equals("drain")) {
+            if (!sync.name().equals("drain") && !sync.state().equals("NOT_APPLICABLE")) {
                 long agoMs = sync.lastSuccessAgoMs();
                 html.add(
                         "<span>Sync of {}: <b>{}</b>{}</span>",

@@ -3,6 +3,7 @@ package io.kagami.broker.status;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
@@ -12,8 +13,12 @@ final class Described {
     private Described() {}
 
     static MirrorDescription mirror(String sourceStatus, MirrorTopicDescription... topics) {
+        return mirror(sourceStatus, List.of(), topics);
+    }
+
+    static MirrorDescription mirror(String sourceStatus, List<MirrorSync> syncs, MirrorTopicDescription... topics) {
         return new MirrorDescription(
-                "prod", (short) 0, null, "id", "source:9092", sourceStatus, List.of(topics), List.of(), 20, List.of());
+                "prod", (short) 0, null, "id", "source:9092", sourceStatus, List.of(topics), syncs, 20, List.of());
     }
 
     /** @param partitions each as {@code STATE:lag}, separated by spaces */

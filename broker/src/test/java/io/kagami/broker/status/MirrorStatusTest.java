@@ -4,10 +4,12 @@ import static io.kagami.broker.status.Described.mirror;
 import static io.kagami.broker.status.Described.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.protocol.MirrorMessages.MirrorSync;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,6 +35,19 @@ class MirrorStatusTest {
         assertThat(status.verdict().text()).isEqualTo(verdict);
         assertThat(Figures.lag(status.records(), Figures::count)).isEqualTo(records);
         assertThat(Figures.lag(status.millis(), Figures::duration)).isEqualTo(behind);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "OK, , differs: min.insync.replicas, Caught up, Difference in configs: min.insync.replicas",
+        "CONFIG_HELD, , retention.ms is held, Needs attention, Sync of configs: retention.ms is held",
+        "FAILED, denied, a detail, Needs attention, Sync of configs: denied"
+    })
+    void aDifferenceIsShownButOnlyAFaultOfASyncNeedsAttention(String state, String error, String note, String verdict, String shown) {
+        MirrorSync sync = new MirrorSync("configs", state, error, 0, List.of(note));
+        MirrorStatus status = MirrorStatus.of(mirror("connected", List.of(sync), topic("t", "MIRRORING:0")), null);
+        assertThat(status.verdict().text()).isEqualTo(verdict);
+        assertThat(Stream.concat(status.notes().stream(), status.differences().stream())).containsExactly(shown);
     }
 
     @Test
