@@ -13,6 +13,7 @@ import io.kagami.broker.core.security.Authorizer;
 import io.kagami.broker.net.ConnectionSecurity;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.security.CertificateExpiry;
 import io.kagami.protocol.security.ScramCredentials;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -22,6 +23,7 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 
@@ -35,7 +37,7 @@ public final class BrokerSecurity implements AutoCloseable {
     private final Counter denials;
     private final LoginContext context;
     private final Optional<ListenerSecurityConfig> controller;
-    private final Map<String, SecuredListener> listeners = new HashMap<>();
+    private final Map<String, SecuredListener> listeners = new ConcurrentHashMap<>();
 
     /**
      * Loads certificates, keytabs and signing keys. The state is not read before the first connection.
@@ -83,6 +85,13 @@ public final class BrokerSecurity implements AutoCloseable {
 
     public AuditLog audit() {
         return audit;
+    }
+
+    /** The certificates in use, by the name of the TLS listener. Any thread. */
+    public Map<String, CertificateExpiry> certificateExpiry() {
+        Map<String, CertificateExpiry> all = new HashMap<>();
+        listeners.forEach((name, listener) -> listener.certificateExpiry().ifPresent(expiry -> all.put(name, expiry)));
+        return all;
     }
 
     public Optional<Authorizer> authorizer() {

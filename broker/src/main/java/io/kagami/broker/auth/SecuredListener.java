@@ -8,6 +8,7 @@ import io.kagami.protocol.Causes;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.codec.FrameDecoder;
 import io.kagami.protocol.codec.RegionCopier;
+import io.kagami.protocol.security.CertificateExpiry;
 import io.kagami.protocol.security.ScramCredentials;
 import io.kagami.protocol.security.SecurityFault;
 import io.kagami.protocol.security.ServerMechanism;
@@ -59,6 +60,10 @@ final class SecuredListener implements ConnectionSecurity, AutoCloseable {
 
     Optional<ServerMechanism> mechanism(String name) {
         return Optional.ofNullable(mechanisms.get(name));
+    }
+
+    Optional<CertificateExpiry> certificateExpiry() {
+        return Optional.ofNullable(tls).map(ServerTls::certificateExpiry);
     }
 
     private void reload() {

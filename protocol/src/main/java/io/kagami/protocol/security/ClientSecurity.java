@@ -84,6 +84,15 @@ public final class ClientSecurity {
         return loaded;
     }
 
+    /**
+     * The expiry of the certificates that a new connection would use. It may read files.
+     *
+     * @throws SecurityFault if the stores cannot be used
+     */
+    public CertificateExpiry certificateExpiry() {
+        return prepare().usesTls() ? load().tls().expiry() : CertificateExpiry.NONE;
+    }
+
     /** A warning about security keys that are set without effect. */
     public Optional<String> warning() {
         List<String> unused = configs == null ? List.of() : load().settings().unused();

@@ -10,13 +10,15 @@ import java.nio.file.Files;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.UnrecoverableKeyException;
+import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -66,8 +68,8 @@ final class KeyMaterial {
         return version.toString();
     }
 
-    /** Without configured certificates, the JVM's trust store applies. */
-    void addTrust(SslContextBuilder builder) {
+    /** Adds and returns the trusted certificates. Without any, the JVM's trust store applies. */
+    List<Certificate> addTrust(SslContextBuilder builder) {
         String key = settings.has(INLINE_TRUST) ? INLINE_TRUST : TRUST_STORE;
         try {
             KeyStore store = null;
@@ -87,6 +89,11 @@ final class KeyMaterial {
                     TrustManagerFactory.getInstance(settings.text(SslConfigs.SSL_TRUSTMANAGER_ALGORITHM_CONFIG));
             factory.init(store);
             builder.trustManager(factory);
+            List<Certificate> trusted = new ArrayList<>();
+            for (String alias : store == null ? List.<String>of() : Collections.list(store.aliases())) {
+                Optional.ofNullable(store.getCertificate(alias)).ifPresent(trusted::add);
+            }
+            return trusted;
         } catch (GeneralSecurityException | IOException e) {
             throw new SecurityFault(key + " cannot be loaded: " + settings.redact(Causes.rootMessage(e)));
         }
@@ -95,21 +102,21 @@ final class KeyMaterial {
     private static KeyStore certificates(String key, byte[] pem) throws GeneralSecurityException, IOException {
         KeyStore store = KeyStore.getInstance("JKS");
         store.load(null, null);
-        for (java.security.cert.Certificate certificate :
+        for (Certificate certificate :
                 CertificateFactory.getInstance("X.509").generateCertificates(blocks(key, pem, "CERTIFICATE"))) {
             store.setCertificateEntry("ca-" + store.size(), certificate);
         }
         return store;
     }
 
-    /** Adds the client certificate, if one is configured, and returns the algorithms of its keys. */
-    Set<String> addKey(SslContextBuilder builder) {
+    /** Adds the client certificate, if one is configured, and returns the certificate chain of each key. */
+    List<List<Certificate>> addKey(SslContextBuilder builder) {
         if (settings.has(INLINE_KEY)) {
             return addPemKey(
                     builder, INLINE_KEY, read(INLINE_KEY), blocks(INLINE_CHAIN, read(INLINE_CHAIN), "CERTIFICATE"));
         }
         if (!settings.has(KEY_STORE)) {
-            return Set.of();
+            return List.of();
         }
         byte[] content = read(KEY_STORE);
         return isPem(content)
@@ -117,7 +124,7 @@ final class KeyMaterial {
                 : addStoredKey(builder, content);
     }
 
-    private Set<String> addPemKey(SslContextBuilder builder, String key, byte[] pem, InputStream chain) {
+    private List<List<Certificate>> addPemKey(SslContextBuilder builder, String key, byte[] pem, InputStream chain) {
         String text = new String(pem, StandardCharsets.ISO_8859_1);
         if (text.contains("BEGIN RSA PRIVATE KEY") || text.contains("BEGIN EC PRIVATE KEY")) {
             throw new SecurityFault(
@@ -129,31 +136,28 @@ final class KeyMaterial {
         try {
             builder.keyManager(chain, privateKey, encrypted ? settings.text(SslConfigs.SSL_KEY_PASSWORD_CONFIG) : null);
             chain.reset();
-            return Set.of(CertificateFactory.getInstance("X.509")
-                    .generateCertificate(chain)
-                    .getPublicKey()
-                    .getAlgorithm());
+            return List.of(List.copyOf(CertificateFactory.getInstance("X.509").generateCertificates(chain)));
         } catch (IllegalArgumentException | GeneralSecurityException | IOException e) {
             throw new SecurityFault(key + " cannot be loaded: " + e.getMessage() + " Check "
                     + (encrypted ? "ssl.key.password" : "the PEM text") + "; a PEM key must be RSA, DSA or EC");
         }
     }
 
-    private Set<String> addStoredKey(SslContextBuilder builder, byte[] content) {
+    private List<List<Certificate>> addStoredKey(SslContextBuilder builder, byte[] content) {
         String storePassword = SslConfigs.SSL_KEYSTORE_PASSWORD_CONFIG;
         if (!settings.has(storePassword)) {
             throw new SecurityFault(KEY_STORE + " needs " + storePassword);
         }
         try {
             KeyStore store = open(KEY_STORE, content, storePassword);
-            Set<String> algorithms = new HashSet<>();
+            List<List<Certificate>> chains = new ArrayList<>();
             for (String alias : Collections.list(store.aliases())) {
                 if (store.entryInstanceOf(alias, KeyStore.PrivateKeyEntry.class)
                         && store.getCertificate(alias) != null) {
-                    algorithms.add(store.getCertificate(alias).getPublicKey().getAlgorithm());
+                    chains.add(List.of(store.getCertificateChain(alias)));
                 }
             }
-            if (algorithms.isEmpty()) {
+            if (chains.isEmpty()) {
                 throw new SecurityFault(
                         KEY_STORE + " has no private key; a store of CA certificates belongs in " + TRUST_STORE);
             }
@@ -167,7 +171,7 @@ final class KeyMaterial {
                                             : storePassword)
                             .toCharArray());
             builder.keyManager(factory);
-            return algorithms;
+            return chains;
         } catch (UnrecoverableKeyException e) {
             throw new SecurityFault("the key in " + KEY_STORE + " cannot be decrypted; check ssl.key.password");
         } catch (GeneralSecurityException e) {

@@ -34,6 +34,7 @@ public final class ServerTls {
     private final TlsContext contexts;
     private final SslPrincipalMapper mapper;
     private volatile SslContext context;
+    private volatile CertificateExpiry expiry;
 
     /**
      * Loads and tests the stores.
@@ -85,7 +86,13 @@ public final class ServerTls {
             requireValid(certificate);
         }
         context = latest;
+        expiry = contexts.expiry();
         return true;
+    }
+
+    /** The expiry of the certificates in use, which a rejected reload does not change. */
+    public CertificateExpiry certificateExpiry() {
+        return expiry;
     }
 
     private static void requireValid(X509Certificate certificate) {

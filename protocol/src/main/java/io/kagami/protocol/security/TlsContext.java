@@ -13,6 +13,7 @@ import io.netty.util.ReferenceCountUtil;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
 import java.security.Security;
+import java.security.cert.Certificate;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -43,6 +44,7 @@ final class TlsContext {
 
     private SslContext context;
     private String version;
+    private volatile CertificateExpiry expiry = CertificateExpiry.NONE;
     private volatile boolean boringSslRejected;
 
     TlsContext(SecuritySettings settings) {
@@ -70,6 +72,11 @@ final class TlsContext {
         return context;
     }
 
+    /** Applies to the context that {@link #current} returned last. */
+    CertificateExpiry expiry() {
+        return expiry;
+    }
+
     /** BoringSSL offers fewer algorithms than the JDK, for example no Ed25519. If a broker shares none with it, later connections use the JDK. */
     void handshakeFailed(Throwable error) {
         if (Causes.rootMessage(error).contains("HANDSHAKE_FAILURE")) {
@@ -81,8 +88,10 @@ final class TlsContext {
         List<String> ciphers = settings.list(SslConfigs.SSL_CIPHER_SUITES_CONFIG);
         Provider provider = provider();
         SslContextBuilder builder = clientAuth == null ? SslContextBuilder.forClient() : serverBuilder();
-        material.addTrust(builder);
-        boolean unusualKey = !Set.of("RSA", "EC").containsAll(material.addKey(builder));
+        List<Certificate> trusted = material.addTrust(builder);
+        List<List<Certificate>> chains = material.addKey(builder);
+        boolean unusualKey = chains.stream().anyMatch(chain -> !Set.of("RSA", "EC")
+                .contains(chain.get(0).getPublicKey().getAlgorithm()));
         // BoringSSL ignores a list of TLS 1.3 cipher suites.
         boolean jdk = provider != null
                 || unusualKey
@@ -104,6 +113,7 @@ final class TlsContext {
             SslContext built = builder.build();
             // Cipher suite names are only checked when an engine is created.
             ReferenceCountUtil.release(built.newEngine(ByteBufAllocator.DEFAULT));
+            expiry = CertificateExpiry.of(chains.stream().flatMap(List::stream).toList(), trusted);
             return built;
         } catch (SSLException | IllegalArgumentException e) {
             throw new SecurityFault("TLS cannot be set up: " + settings.redact(Causes.rootMessage(e))
