@@ -27,7 +27,6 @@ import org.apache.kafka.common.errors.ClusterAuthorizationException;
  * so dismantling the source after a migration changes nothing. Used on the mirror's loop only.
  */
 final class AclSync {
-    private static final String NOT_APPLICABLE = "NOT_APPLICABLE";
     private static final String NO_AUTHORIZER =
             ", but the destination has no authorizer, so every client has full access to it; set authorizer.class.name";
 
@@ -78,7 +77,7 @@ final class AclSync {
     }
 
     private static SyncTimer.Outcome notApplicable(String reason) {
-        return new SyncTimer.Outcome(NOT_APPLICABLE, null, List.of(reason));
+        return new SyncTimer.Outcome(SyncTimer.NOT_APPLICABLE, null, List.of(reason));
     }
 
     private void round(SyncTimer.Done done) {

@@ -19,6 +19,8 @@ final class SyncTimer {
     /** A failed round is tried again after this, if the interval is longer. */
     private static final long AGAIN_MS = 5000;
 
+    static final String NOT_APPLICABLE = "NOT_APPLICABLE";
+
     private final MirrorContext mirror;
     private final String name;
     private final LongSupplier intervalMs;
@@ -129,7 +131,8 @@ final class SyncTimer {
         last = outcome;
         if (outcome.error() == null) {
             successMs = mirror.executor().elapsedMs();
-            mirror.meters().synced(name, successMs);
+            // A sync that does not apply has copied nothing, and may not even have reached the source.
+            mirror.meters().synced(name, outcome.state().equals(NOT_APPLICABLE) ? -1 : successMs);
         } else {
             mirror.meters().syncFailed(name);
         }

@@ -138,6 +138,25 @@ class AclSimulationTest {
         assertThat(synced).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void theSyncAgeDoesNotResetWhileTheListingFails(boolean authorizer) {
+        world.broker.acls.authorizer = authorizer;
+        start(READER);
+        world.source.acls = new DescribeAclsResponseData().setErrorCode(Errors.UNKNOWN_SERVER_ERROR.code());
+        world.run(3 * ROUND_MS);
+        double ageSeconds = world.registry
+                .get("kagami.mirror.sync.age.seconds")
+                .tag("sync", "acls")
+                .gauge()
+                .value();
+        if (authorizer) {
+            assertThat(ageSeconds).isGreaterThan(3 * ROUND_MS / 1000.0);
+        } else {
+            assertThat(ageSeconds).isNaN();
+        }
+    }
+
     @Test
     void unknownValuesAndExcludedDeniesAreReported() {
         world.configs.put("acls.exclude", "*;*;*;DENY");
