@@ -10,7 +10,6 @@ import io.kagami.broker.partition.Partitions;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -25,7 +24,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -39,10 +37,8 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     private static final int IDENTITIES_MAX = 1_000_000;
 
     private final Cluster cluster;
-    private final MeterRegistry registry;
+    private final LedgerMeters meters;
     private final LedShards<Adds, Index> shards;
-    /** What the counters have counted, over all tenures. */
-    private final Map<Counted, Long> counted = new ConcurrentHashMap<>();
 
     private record Counted(String mirror, LedgerEntry.Kind kind) {}
 
@@ -57,19 +53,20 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
             MeterRegistry registry,
             Executor later) {
         this.cluster = cluster;
-        this.registry = registry;
+        this.meters =
+                new LedgerMeters(registry, () -> partitions.get(topic.name(), 0).isPresent());
         this.shards = new LedShards<>(partitions, topic, clock, later, tenure -> new Index(), loaded -> {});
     }
 
     /** Opens or closes the log as its leadership is now. */
     void follow() {
         shards.follow();
+        meters.follow();
     }
 
     /** Where each identity is; on the loop of the log. */
     private final class Index implements GroupCommit.Contents<Adds> {
         private Map<Uuid, Long> offsets = new LinkedHashMap<>();
-        private final Map<Counted, Counter> counters = new HashMap<>();
         private Map<Counted, Long> counts = new HashMap<>();
         /** Number of entries by mirror and kind; any thread. */
         private volatile Map<Counted, Long> numbers = Map.of();
@@ -121,15 +118,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
 
         private void publish() {
             numbers = Map.copyOf(counts);
-            counts.forEach((tags, number) -> {
-                Counter counter = counters.computeIfAbsent(tags, t -> Counter.builder("kagami.mirror.ledger.entries")
-                        .description("entries in the loss ledger")
-                        .tag("mirror", t.mirror())
-                        .tag("kind", t.kind().name())
-                        .register(registry));
-                counter.increment((double) Math.max(0, number - counted.getOrDefault(tags, 0L)));
-                counted.merge(tags, number, Math::max);
-            });
+            counts.forEach((tags, number) -> meters.publish(tags.mirror(), tags.kind(), number));
         }
 
         @Override
