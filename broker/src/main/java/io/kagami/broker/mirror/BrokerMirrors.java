@@ -149,6 +149,11 @@ public final class BrokerMirrors implements AutoCloseable {
         return mirrors;
     }
 
+    /** The calls between the brokers, which the metrics use too. */
+    public NodeCalls calls() {
+        return calls;
+    }
+
     /** Synced offsets do not expire while their topic is mirrored; their retention starts at the stop. */
     public OffsetRetention offsetRetention() {
         return states::retentionStartMs;

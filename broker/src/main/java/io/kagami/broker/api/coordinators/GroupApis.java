@@ -119,6 +119,10 @@ public final class GroupApis implements AutoCloseable {
         return transactions;
     }
 
+    public GroupCoordinator groups() {
+        return coordinator;
+    }
+
     /** Groups as the mirrors see them. */
     public CoordinatorGroups local() {
         return new CoordinatorGroups(coordinator);
