@@ -48,34 +48,23 @@ public final class LagMeters {
     LagMeters(MeterRegistry registry, Tags tags, MirrorExecutor executor) {
         this.registry = registry;
         this.tags = tags;
-        meters.add(gauge("source.up", tags, "1 if the source responds, else 0", () -> snapshot.sourceUp() ? 1 : 0));
-        meters.add(gauge(
-                "lag",
-                tags,
-                "offsets behind the source, including failed and paused partitions; NaN instead of 0 if any lag is unknown",
-                () -> snapshot.total().gauge()));
-        meters.add(gauge(
-                "lag.unknown.partitions",
-                tags,
-                "partitions without a current lag, including failed and paused ones",
-                () -> snapshot.total().unknownPartitions()));
+        meters.add(gauge("source.up", tags, () -> snapshot.sourceUp() ? 1 : 0));
+        meters.add(gauge("lag", tags, () -> snapshot.total().gauge()));
+        meters.add(gauge("lag.unknown.partitions", tags, () -> snapshot.total().unknownPartitions()));
         meters.add(gauge(
                 "caught.up.age.seconds",
                 tags,
-                "seconds since the slowest partition was last caught up, or since this process began to mirror it",
                 () -> Math.max(0, executor.elapsedMs() - snapshot.total().caughtUpAtMs()) / 1000.0));
         for (Stall reason : Stall.values()) {
             meters.add(gauge(
                     "stalled.partitions",
                     tags.and("reason", reason.label()),
-                    "partitions that are not caught up and make no progress",
                     () -> Collections.frequency(snapshot.stalls(), reason)));
         }
     }
 
-    private Meter gauge(String name, Tags labels, String help, DoubleSupplier value) {
+    private Meter gauge(String name, Tags labels, DoubleSupplier value) {
         return Gauge.builder("kagami.mirror." + name, value::getAsDouble)
-                .description(help)
                 .tags(labels)
                 .register(registry);
     }
@@ -89,11 +78,9 @@ public final class LagMeters {
             labelled.merge(label, lag, Lag::plus);
             topicMeters.computeIfAbsent(
                     label,
-                    name -> gauge(
-                            "topic.lag",
-                            tags.and("topic", name),
-                            "same as kagami_mirror_lag, for one topic",
-                            () -> snapshot.topics().getOrDefault(name, Lag.NONE).gauge()));
+                    name -> gauge("topic.lag", tags.and("topic", name), () -> snapshot.topics()
+                            .getOrDefault(name, Lag.NONE)
+                            .gauge()));
         });
         for (String label : List.copyOf(topicMeters.keySet())) {
             if (!labelled.containsKey(label)) {

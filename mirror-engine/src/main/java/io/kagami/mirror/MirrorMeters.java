@@ -50,27 +50,23 @@ public final class MirrorMeters {
     public MirrorMeters(MeterRegistry registry, String mirror, MirrorExecutor executor) {
         this.registry = registry;
         this.tags = Tags.of("mirror", mirror);
-        this.gaps = counter("kagami.mirror.retention.gaps", tags, "retention gaps that were skipped");
-        this.gapRecords = counter("kagami.mirror.retention.gap.offsets", tags, "offsets lost in retention gaps");
-        this.groupOffsets = counter("kagami.mirror.group.offsets", tags, "committed offsets synced from the source");
+        this.gaps = counter("kagami.mirror.retention.gaps", tags);
+        this.gapRecords = counter("kagami.mirror.retention.gap.offsets", tags);
+        this.groupOffsets = counter("kagami.mirror.group.offsets", tags);
         SYNCS.forEach(sync -> syncMeter(sync, executor));
         meters.add(Gauge.builder("kagami.mirror.groups", groupsFound, AtomicLong::get)
-                .description("source groups with committed offsets for the mirror's topics")
                 .tags(tags)
                 .register(registry));
         meters.add(Gauge.builder("kagami.mirror.groups.active.here", groupsActive, AtomicLong::get)
-                .description("groups skipped by the offset sync because they have members on the destination")
                 .tags(tags)
                 .register(registry));
         meters.add(Gauge.builder("kagami.mirror.configs.held", configsHeld, AtomicLong::get)
-                .description("source topic config changes that are held until an operator accepts them")
                 .tags(tags)
                 .register(registry));
         for (Phase phase : Phase.values()) {
             AtomicLong count = new AtomicLong();
             phases.put(phase, count);
             meters.add(Gauge.builder("kagami.mirror.partitions", count, AtomicLong::get)
-                    .description("partitions by state")
                     .tags(tags.and("state", phase.name()))
                     .register(registry));
         }
@@ -79,7 +75,6 @@ public final class MirrorMeters {
                         "kagami.mirror.refresh.age.seconds",
                         refreshedAtMs,
                         at -> at.get() < 0 ? Double.NaN : (executor.elapsedMs() - at.get()) / 1000.0)
-                .description("seconds since the last successful source metadata refresh")
                 .tags(tags)
                 .register(registry));
     }
@@ -98,14 +93,14 @@ public final class MirrorMeters {
     private TopicCounters topicCounters(String topic) {
         Tags t = tags.and("topic", topic);
         return new TopicCounters(
-                counter("kagami.mirror.bytes", t, "bytes appended by the mirror"),
-                counter("kagami.mirror.records", t, "records appended by the mirror"),
-                counter("kagami.mirror.batches", t, "batches appended by the mirror"));
+                counter("kagami.mirror.bytes", t),
+                counter("kagami.mirror.records", t),
+                counter("kagami.mirror.batches", t));
     }
 
     public void fetchError(String error) {
         String name = errors.containsKey(error) || errors.size() < ERROR_TAGS_MAX ? error : "(other)";
-        errors.computeIfAbsent(name, e -> counter("kagami.mirror.fetch.errors", tags.and("error", e), "failed fetches"))
+        errors.computeIfAbsent(name, e -> counter("kagami.mirror.fetch.errors", tags.and("error", e)))
                 .increment();
     }
 
@@ -139,23 +134,18 @@ public final class MirrorMeters {
                         "kagami.mirror.sync.age.seconds",
                         published,
                         at -> at.get() < 0 ? Double.NaN : (executor.elapsedMs() - at.get()) / 1000.0)
-                .description("seconds since the last fully successful sync")
                 .tags(tags.and("sync", sync))
                 .register(registry));
     }
 
+    /** @param atMs -1 if the sync does not apply */
     public void synced(String sync, long atMs) {
         syncedAtMs.get(sync).set(atMs);
     }
 
     public void syncFailed(String sync) {
         syncFailures
-                .computeIfAbsent(
-                        sync,
-                        s -> counter(
-                                "kagami.mirror.sync.failures",
-                                tags.and("sync", s),
-                                "syncs that failed in whole or in part"))
+                .computeIfAbsent(sync, s -> counter("kagami.mirror.sync.failures", tags.and("sync", s)))
                 .increment();
     }
 
@@ -185,8 +175,8 @@ public final class MirrorMeters {
         lag.close();
     }
 
-    private Counter counter(String name, Tags t, String text) {
-        Counter counter = Counter.builder(name).description(text).tags(t).register(registry);
+    private Counter counter(String name, Tags t) {
+        Counter counter = Counter.builder(name).tags(t).register(registry);
         meters.add(counter);
         return counter;
     }

@@ -6,11 +6,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.function.DoubleSupplier;
 import java.util.function.IntSupplier;
 
-/**
- * The meters of compaction: {@code kagami_cleaner_dirty_max_percent} largest dirty part of a log; {@code kagami_cleaner_failed_logs} that wait to be
- * tried again; {@code kagami_cleaner_runs_total}, {@code kagami_cleaner_failures_total}; {@code kagami_cleaner_before_bytes_total} and
- * {@code kagami_cleaner_after_bytes_total} of segments replaced and in their place.
- */
+/** The meters of log compaction. */
 public final class CleanerMeters {
     private static final double PERCENT = 100;
 

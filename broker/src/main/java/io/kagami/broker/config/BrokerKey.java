@@ -489,6 +489,12 @@ enum BrokerKey {
             any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
             "HTTP address of /metrics, /health and the status page. An empty value disables them; port 0 selects a free port."),
+    METRICS_PER_PARTITION(
+            "metrics.per.partition.enable",
+            "false",
+            bool(),
+            Update.READ_ONLY,
+            "Adds series per partition to /metrics: offsets, size and consumer group lag."),
     STATUS_PAGE(
             "status.page.enable",
             "loopback",

@@ -19,57 +19,26 @@ public final class ClusterMeters implements MeterBinder {
 
     @Override
     public void bindTo(MeterRegistry registry) {
-        gauge(registry, "replicas", "Replicas on this broker", () -> counts().replicas());
-        gauge(registry, "leader.partitions", "Partitions that this broker leads", () -> counts().leaders());
+        gauge(registry, "replicas", () -> counts().replicas());
+        gauge(registry, "leader.partitions", () -> counts().leaders());
+        gauge(registry, "under.replicated.partitions", () -> counts().underReplicated());
+        gauge(registry, "under.min.isr.partitions", () -> counts().underMinIsr());
+        gauge(registry, "reassigning.partitions", () -> counts().reassigning());
+        gauge(registry, "offline.partitions", () -> counts().offline());
         gauge(
                 registry,
-                "under.replicated.partitions",
-                "Partitions led by this broker whose ISR is smaller than their replication factor",
-                () -> counts().underReplicated());
-        gauge(
-                registry,
-                "under.min.isr.partitions",
-                "Partitions led by this broker whose ISR is below min.insync.replicas",
-                () -> counts().underMinIsr());
-        gauge(
-                registry,
-                "reassigning.partitions",
-                "Partitions led by this broker that are being reassigned",
-                () -> counts().reassigning());
-        gauge(registry, "offline.partitions", "Partitions of the cluster without a leader", () -> counts().offline());
-        gauge(registry, "active.brokers", "Registered brokers that are not fenced", () -> cluster.image()
-                .brokers()
-                .active()
-                .size());
-        gauge(
-                registry,
-                "fenced.brokers",
-                "Registered brokers that are starting, stopped or unreachable",
-                this::fencedBrokers);
-        gauge(
-                registry,
-                "active.controller",
-                "1 if this node leads the metadata quorum",
-                () -> cluster.quorum().leading() ? 1 : 0);
-        gauge(
-                registry,
-                "raft.leader",
-                "Node ID of the leader of the metadata quorum, or -1 if this node knows none",
-                () -> cluster.quorum().leaderId());
-        gauge(registry, "raft.term", "Current term of the metadata quorum", () -> cluster.quorum()
-                .term());
-        gauge(registry, "raft.voters", "Voters of the metadata quorum", () -> cluster.quorum()
-                .voters()
-                .size());
-        gauge(
-                registry,
-                "metadata.index",
-                "Index of the last metadata record that this node has applied",
-                () -> cluster.image().index());
+                "active.brokers",
+                () -> cluster.image().brokers().active().size());
+        gauge(registry, "fenced.brokers", this::fencedBrokers);
+        gauge(registry, "active.controller", () -> cluster.quorum().leading() ? 1 : 0);
+        gauge(registry, "raft.leader", () -> cluster.quorum().leaderId());
+        gauge(registry, "raft.term", () -> cluster.quorum().term());
+        gauge(registry, "raft.voters", () -> cluster.quorum().voters().size());
+        gauge(registry, "metadata.index", () -> cluster.image().index());
     }
 
-    private static void gauge(MeterRegistry registry, String name, String help, Supplier<Number> value) {
-        Gauge.builder("kagami." + name, value).description(help).register(registry);
+    private static void gauge(MeterRegistry registry, String name, Supplier<Number> value) {
+        Gauge.builder("kagami." + name, value).register(registry);
     }
 
     private long fencedBrokers() {

@@ -6,40 +6,36 @@ import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.log.LogDirectory;
 import io.kagami.protocol.Api;
+import io.kagami.protocol.MirrorError;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
-import io.micrometer.core.instrument.binder.MeterBinder;
-import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
-import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
-import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
-import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
-import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import java.nio.file.Path;
-import java.util.List;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
+import org.apache.kafka.common.protocol.ApiMessage;
 
-/**
- * The meters of the broker itself; the mirror engine registers its own in the same registry.
- *
- * <p>{@code kagami_requests_seconds{api}} time from the complete frame to the answer, long polls included;
- * {@code kagami_request_failures_total{api}}; {@code kagami_received_bytes_total}, {@code kagami_sent_bytes_total};
- * {@code kagami_connections}, {@code kagami_connections_refused_total}; {@code kagami_partitions{mode}}; {@code kagami_log_size_bytes};
- * {@code kagami_log_directory_logs{directory}}, {@code kagami_log_directory_logs_offline{directory}},
- * {@code kagami_log_directory_troubled{directory}} 1 when it cannot be opened or written; {@code kagami_partition_loop_queue};
- * {@code kagami_fetches_waiting}; JVM and process meters under Micrometer's names.
- */
+/** The meters of requests, connections, partitions and log directories. {@link MetricCatalogue} describes them. */
 public final class Meters implements RequestObserver {
+    /** The histogram's upper bounds. A fetch that waits for the default 500 ms falls into the bucket of 1 second. */
+    private static final Duration[] LATENCY_BUCKETS = LongStream.of(1, 5, 25, 100, 250, 1000, 5000, 30_000)
+            .mapToObj(Duration::ofMillis)
+            .toArray(Duration[]::new);
+
+    private record ApiError(short api, short code) {}
+
     private final MeterRegistry registry;
     private final Map<Short, Timer> requests = new ConcurrentHashMap<>();
     private final Map<Short, Counter> failures = new ConcurrentHashMap<>();
+    private final Map<ApiError, Counter> errors = new ConcurrentHashMap<>();
     private final AtomicInteger connections = new AtomicInteger();
     private final Counter received;
     private final Counter sent;
@@ -56,13 +52,6 @@ public final class Meters implements RequestObserver {
                     .baseUnit("bytes")
                     .register(registry);
         }
-        List<MeterBinder> process = List.of(
-                new JvmMemoryMetrics(),
-                new JvmThreadMetrics(),
-                new ProcessorMetrics(),
-                new FileDescriptorMetrics(),
-                new UptimeMetrics());
-        process.forEach(each -> each.bindTo(registry));
     }
 
     /** Adds what is known of the partitions. */
@@ -123,9 +112,22 @@ public final class Meters implements RequestObserver {
     @Override
     public void answered(Api api, long nanos) {
         requests.computeIfAbsent(api.key(), key -> Timer.builder("kagami.requests")
+                        .serviceLevelObjectives(LATENCY_BUCKETS)
                         .tag("api", api.name())
                         .register(registry))
                 .record(nanos, TimeUnit.NANOSECONDS);
+    }
+
+    @Override
+    public void response(Api api, ApiMessage response) {
+        ErrorCodes.find(response, code -> errorCounter(api, code).increment());
+    }
+
+    private Counter errorCounter(Api api, short code) {
+        return errors.computeIfAbsent(new ApiError(api.key(), code), key -> Counter.builder("kagami.request.errors")
+                .tag("api", api.name())
+                .tag("error", MirrorError.nameOf(code))
+                .register(registry));
     }
 
     @Override

@@ -1,2 +1,2 @@
-/** Every meter's name, unit and label in one place, and the HTTP port that shows them. */
+/** The broker's metrics with their help texts, and the HTTP listener that serves them. */
 package io.kagami.broker.metrics;

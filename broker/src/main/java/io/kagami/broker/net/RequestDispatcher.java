@@ -192,6 +192,9 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
             Slot slot = outstanding.remove();
             outstandingBytes -= slot.bytes;
             observer.answered(slot.request.api(), System.nanoTime() - slot.request.arrivalNanos());
+            if (slot.answer != null) {
+                observer.response(slot.request.api(), slot.answer);
+            }
             // a response that cannot be encoded is reported, and the connection closed, by the codec
             ctx.write(new Response(slot.request, slot.answer));
             if (++unflushed >= UNFLUSHED_MAX) {

@@ -1,6 +1,7 @@
 package io.kagami.broker.net;
 
 import io.kagami.protocol.Api;
+import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Port for counting; called on I/O threads, must not block. */
 public interface RequestObserver {
@@ -8,6 +9,9 @@ public interface RequestObserver {
 
     /** @param nanos from the complete frame to the answer handed to the socket */
     default void answered(Api api, long nanos) {}
+
+    /** Called before a response is written. The observer must not keep it. */
+    default void response(Api api, ApiMessage response) {}
 
     default void failed(Api api) {}
 

@@ -85,7 +85,6 @@ class ClusterMetersTest {
                         "raft.leader", 1,
                         "raft.voters", 1));
         assertThat(ClusterHealth.troubles(cluster.image(), "")).isEmpty();
-        assertThat(registry.getMeters()).allMatch(meter -> meter.getId().getDescription() != null);
     }
 
     @Test
