@@ -1,7 +1,11 @@
 global:
-  scrape_interval: 5s
+  scrape_interval: 10s
+  evaluation_interval: 10s
+
+rule_files:
+  - /etc/prometheus/alerts.yml
 
 scrape_configs:
   - job_name: kagami
     static_configs:
-      - targets: ["kagami:9464"]
+      - targets: ["kagami1:9404", "kagami2:9404", "kagami3:9404"]

@@ -37,10 +37,15 @@ public final class CertificateAuthority {
 
     /** @param dir receives the key stores and trust stores */
     public CertificateAuthority(Path dir, String name) throws IOException, GeneralSecurityException {
+        this(dir, name, VALIDITY);
+    }
+
+    public CertificateAuthority(Path dir, String name, Duration remaining)
+            throws IOException, GeneralSecurityException {
         this.dir = Files.createDirectories(dir).toAbsolutePath();
         this.name = name;
         this.root = sign(
-                builder(name, keys, VALIDITY)
+                builder(name, keys, remaining)
                         .addExtension(Extension.basicConstraints, true, new BasicConstraints(true)),
                 keys);
     }
@@ -52,6 +57,11 @@ public final class CertificateAuthority {
 
     public KeyMaterial issue(String commonName, String... hosts) throws IOException, GeneralSecurityException {
         return leaf(commonName, newKeys(), VALIDITY, hosts);
+    }
+
+    public KeyMaterial issue(String commonName, Duration remaining, String... hosts)
+            throws IOException, GeneralSecurityException {
+        return leaf(commonName, newKeys(), remaining, hosts);
     }
 
     public KeyMaterial issueExpired(String commonName, String... hosts) throws IOException, GeneralSecurityException {

@@ -1,0 +1,143 @@
+# Alert rules for Prometheus. Each job is one cluster. docs/monitoring.md describes the metrics.
+groups:
+  - name: kagami
+    rules:
+      - alert: KagamiSourceDown
+        expr: |
+          min by (job, mirror) (kagami_mirror_source_up) == 0
+          and on (job, mirror) sum by (job, mirror) (kagami_mirror_partitions{state!="STOPPED"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The source of mirror {{ $labels.mirror }} does not respond."
+          remedy: "Read the connection fault in kagami mirrors --describe --mirror {{ $labels.mirror }}. If the source is lost, follow docs/disaster-recovery.md."
+
+      - alert: KagamiMirrorBehind
+        expr: max by (job, mirror) (kagami_mirror_caught_up_age_seconds) > 120
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} was last caught up {{ $value | humanizeDuration }} ago."
+          remedy: "Find the topics in kagami mirrors --describe --mirror {{ $labels.mirror }}. Resume paused topics, and check the throttles and the bandwidth to the source."
+
+      - alert: KagamiMirrorPartitionFailed
+        expr: sum by (job, mirror) (kagami_mirror_partitions{state="FAILED"}) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} has {{ $value }} FAILED partitions."
+          remedy: "Read the cause in kagami mirrors --describe --failed --mirror {{ $labels.mirror }}, and look it up in docs/troubleshooting.md."
+
+      - alert: KagamiMirrorStalled
+        expr: sum by (job, mirror, reason) (kagami_mirror_stalled_partitions) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} has {{ $value }} partitions without progress: {{ $labels.reason }}."
+          remedy: "Look up the reason under Stalls in docs/monitoring.md."
+
+      - alert: KagamiMirrorSyncStale
+        # The age is NaN, which differs from itself, until the first successful sync.
+        expr: |
+          max by (job, mirror, sync) (kagami_mirror_sync_age_seconds > 600
+            or (kagami_mirror_sync_age_seconds != kagami_mirror_sync_age_seconds) and rate(kagami_mirror_sync_failures_total[5m]) > 0)
+          and on (job, mirror) sum by (job, mirror) (kagami_mirror_partitions{state!="STOPPED"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} cannot complete its {{ $labels.sync }} sync."
+          remedy: "Read the sync error in kagami mirrors --describe --mirror {{ $labels.mirror }}, and check the ACLs of the mirror on the source."
+
+      - alert: KagamiMirrorRetentionGap
+        expr: sum by (job, mirror) (increase(kagami_mirror_retention_gaps_total[15m])) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The source deleted records before mirror {{ $labels.mirror }} copied them."
+          remedy: "List the lost offsets with kagami ledger --mirror {{ $labels.mirror }}. Raise the retention on the source, or remove the cause of the lag."
+
+      - alert: KagamiNodeDown
+        expr: up{job=~"kagami.*"} == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Node {{ $labels.instance }} cannot be scraped."
+          remedy: "Read the server log and restart the node. If it runs, check metrics.listener and the network."
+
+      - alert: KagamiNoController
+        expr: sum by (job) (kagami_active_controller) != 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The cluster has {{ $value }} active controllers instead of one."
+          remedy: "Start a majority of the voters, and check the network between their controller listeners."
+
+      - alert: KagamiPartitionsOffline
+        expr: max by (job) (kagami_offline_partitions) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} partitions have no leader."
+          remedy: "Start the nodes that have their replicas. /health/ready names the partitions."
+
+      - alert: KagamiUnderMinIsr
+        expr: sum by (job) (kagami_under_min_isr_partitions) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} partitions are below min.insync.replicas and refuse writes with acks=all."
+          remedy: "Start the nodes that have their replicas. /health/ready names the partitions."
+
+      - alert: KagamiUnderReplicated
+        expr: sum by (job) (kagami_under_replicated_partitions) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} partitions have replicas out of sync."
+          remedy: "List them with kafka-topics.sh --describe --under-replicated-partitions, and check the missing nodes and their disks."
+
+      - alert: KagamiLogDirectoryFailed
+        expr: kagami_log_directory_logs_offline > 0 or kagami_log_directory_troubled > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has offline logs or cannot be written."
+          remedy: "Read the fault in /health/ready of the node, then free space or replace the disk."
+
+      - alert: KagamiDiskSpaceLow
+        expr: kagami_log_directory_free_bytes / kagami_log_directory_capacity_bytes < 0.1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has {{ $value | humanizePercentage }} free."
+          remedy: "Add disk space, move replicas to another log directory, or delete salvage files that you no longer need."
+
+      - alert: KagamiListenerCertificateExpiring
+        expr: kagami_listener_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A certificate in the {{ $labels.store }} of listener {{ $labels.listener }} on {{ $labels.instance }} has less than 14 days left."
+          remedy: "Replace the store file, which the broker reloads without a restart. Remove retired CAs from a trust store."
+
+      - alert: KagamiMirrorCertificateExpiring
+        expr: kagami_mirror_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A certificate in the {{ $labels.store }} of mirror {{ $labels.mirror }} on {{ $labels.instance }} has less than 14 days left."
+          remedy: "Replace the store file, or alter the config of the mirror if the store is embedded. Remove retired CAs from a trust store."

@@ -1,0 +1,83 @@
+# For promtool test rules. Each query lists the alerts that began to fire in that minute.
+rule_files:
+  - ../../../../docker/alerts.yml
+evaluation_interval: 1m
+
+tests:
+  - name: every fault begins at minute 2
+    interval: 1m
+    input_series:
+      - {series: 'kagami_mirror_source_up{job="kagami", mirror="m"}', values: 1 1 0x20}
+      - {series: 'kagami_mirror_partitions{job="kagami", mirror="m", state="MIRRORING"}', values: 1x22}
+      - {series: 'kagami_mirror_partitions{job="kagami", mirror="m", state="FAILED"}', values: 0 0 1x20}
+      - {series: 'kagami_mirror_caught_up_age_seconds{job="kagami", mirror="m"}', values: 0 0 121x20}
+      - {series: 'kagami_mirror_stalled_partitions{job="kagami", mirror="m", reason="failed"}', values: 0 0 1x20}
+      - {series: 'kagami_mirror_sync_age_seconds{job="kagami", mirror="m", sync="groups"}', values: 0 0 601x20}
+      - {series: 'kagami_mirror_retention_gaps_total{job="kagami", mirror="m"}', values: 0 0 1x20}
+      - {series: 'up{job="kagami"}', values: 1 1 0x20}
+      - {series: 'kagami_active_controller{job="kagami"}', values: 1 1 0x20}
+      - {series: 'kagami_offline_partitions{job="kagami"}', values: 0 0 1x20}
+      - {series: 'kagami_under_min_isr_partitions{job="kagami"}', values: 0 0 1x20}
+      - {series: 'kagami_under_replicated_partitions{job="kagami"}', values: 0 0 1x20}
+      - {series: 'kagami_log_directory_troubled{job="kagami"}', values: 0 0 1x20}
+      - {series: 'kagami_log_directory_free_bytes{job="kagami"}', values: 11 11 9x20}
+      - {series: 'kagami_log_directory_capacity_bytes{job="kagami"}', values: 100x22}
+      - {series: 'kagami_listener_certificate_expiry_timestamp_seconds{job="kagami"}', values: 1209700x22}
+      - {series: 'kagami_mirror_certificate_expiry_timestamp_seconds{job="kagami", mirror="m"}', values: 1209700x22}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
+        eval_time: 1m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="KagamiMirrorRetentionGap"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="KagamiSourceDown"}', value: 1}
+          - {labels: '{alertname="KagamiNodeDown"}', value: 1}
+          - {labels: '{alertname="KagamiNoController"}', value: 1}
+          - {labels: '{alertname="KagamiPartitionsOffline"}', value: 1}
+          - {labels: '{alertname="KagamiUnderMinIsr"}', value: 1}
+          - {labels: '{alertname="KagamiLogDirectoryFailed"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="KagamiMirrorPartitionFailed"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="KagamiMirrorBehind"}', value: 1}
+          - {labels: '{alertname="KagamiMirrorStalled"}', value: 1}
+          - {labels: '{alertname="KagamiMirrorSyncStale"}', value: 1}
+          - {labels: '{alertname="KagamiDiskSpaceLow"}', value: 1}
+          - {labels: '{alertname="KagamiListenerCertificateExpiring"}', value: 1}
+          - {labels: '{alertname="KagamiMirrorCertificateExpiring"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="KagamiUnderReplicated"}', value: 1}
+
+  - name: a sync fails and has never succeeded
+    interval: 1m
+    input_series:
+      - {series: 'kagami_mirror_partitions{job="kagami", mirror="m", state="MIRRORING"}', values: 1x22}
+      - {series: 'kagami_mirror_sync_age_seconds{job="kagami", mirror="m", sync="acls"}', values: NaN NaN NaN NaN NaN NaN NaN NaN}
+      - {series: 'kagami_mirror_sync_age_seconds{job="kagami", mirror="m", sync="groups"}', values: NaN NaN NaN NaN NaN NaN NaN NaN}
+      - {series: 'kagami_mirror_sync_failures_total{job="kagami", mirror="m", sync="groups"}', values: 1+1x7}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="KagamiMirrorSyncStale"}', value: 1}
+
+  - name: the source is dismantled after a failover
+    interval: 1m
+    input_series:
+      - {series: 'kagami_mirror_source_up{job="kagami", mirror="m"}', values: 0x10}
+      - {series: 'kagami_mirror_sync_age_seconds{job="kagami", mirror="m", sync="groups"}', values: 601x10}
+      - {series: 'kagami_mirror_partitions{job="kagami", mirror="m", state="MIRRORING"}', values: 0x10}
+      - {series: 'kagami_mirror_partitions{job="kagami", mirror="m", state="STOPPED"}', values: 3x10}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 10m, exp_samples: []}
