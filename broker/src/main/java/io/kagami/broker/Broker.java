@@ -27,6 +27,7 @@ import io.kagami.broker.clean.RecordRewriter;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.config.DynamicBrokerConfig;
 import io.kagami.broker.config.PeerConfig;
+import io.kagami.broker.config.StatusPageAccess;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.coordinator.TxnTopic;
@@ -42,6 +43,7 @@ import io.kagami.broker.core.txn.TxnLimits;
 import io.kagami.broker.metrics.ClusterHealth;
 import io.kagami.broker.metrics.ClusterMeters;
 import io.kagami.broker.metrics.Meters;
+import io.kagami.broker.metrics.Scrape;
 import io.kagami.broker.metrics.ScrapeServer;
 import io.kagami.broker.mirror.BrokerMirrors;
 import io.kagami.broker.mirror.ClusterMembership;
@@ -56,11 +58,8 @@ import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.quota.ClientQuotas;
-import io.kagami.broker.config.StatusPageAccess;
 import io.kagami.broker.status.ClusterStatus;
 import io.kagami.broker.status.StatusPage;
-import io.kagami.mirror.MirrorSpec;
-import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.broker.time.AwakeTime;
 import io.kagami.broker.time.Clocks;
 import io.kagami.broker.time.SettledClock;
@@ -71,8 +70,10 @@ import io.kagami.log.LogOptions;
 import io.kagami.log.clean.Compactor;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.EngineOptions;
+import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.AdvertisedHosts;
@@ -131,6 +132,7 @@ public final class Broker implements AutoCloseable {
     private final Map<String, InetSocketAddress> bound = new LinkedHashMap<>();
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final Meters meters = new Meters(registry);
+    private final Scrape exposition = new Scrape(registry);
     private final AtomicReference<Handler> apis = new AtomicReference<>();
     private final AtomicReference<String> missing = new AtomicReference<>("starting");
     private SocketServer server;
@@ -175,6 +177,7 @@ public final class Broker implements AutoCloseable {
     private void start() throws IOException {
         config.warnings().forEach(LOG::warn);
         security = begun("security", new BrokerSecurity(config, this::securityState, clock, registry));
+        begun("JVM meters", exposition);
         listen();
         missing.set("opening the metadata in " + config.metadataDir());
         MetadataDirectory.prepare(config);
@@ -213,6 +216,7 @@ public final class Broker implements AutoCloseable {
         partitions.begin(this::raiseLeaderEpochs).toCompletableFuture().join();
         meters.partitions(partitions, loops);
         meters.directories(logs);
+        exposition.addDisks(logs);
         BrokerConfig.Cleaning cleaning = config.cleaning();
         MoveLoops moves = begun("moves", new MoveLoops(logs.moves(), partitions::movable));
         live.follow(now -> moves.bytesPerSecond(live.moveBytesPerSecond()));
@@ -323,7 +327,7 @@ public final class Broker implements AutoCloseable {
                     new StatusPage(
                             StatusPageAccess.of(config), new PageSource(), clock, () -> System.nanoTime() / 1_000_000));
             ScrapeServer scrape =
-                    begun("metrics", new ScrapeServer(registry::scrape, this::missing, this::troubles, page));
+                    begun("metrics", new ScrapeServer(exposition::text, this::missing, this::troubles, page));
             metricsAddress = scrape.start(
                     server.io(),
                     config.metricsListener().host(),
@@ -431,6 +435,8 @@ public final class Broker implements AutoCloseable {
                         partitions.cleaning(),
                         new MirrorAclsPort(securityWriter, security.authorizer())));
         runningMirrors = mirrors;
+        exposition.addOffsets(config, cluster, partitions, groups.groups(), mirrors.calls());
+        exposition.addCertificates(security::certificateExpiry, cluster, credentials);
         partitions.phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
         groups.openTransactions();
