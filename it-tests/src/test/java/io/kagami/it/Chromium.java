@@ -117,7 +117,9 @@ final class Chromium implements AutoCloseable {
 
     private String read() throws IOException {
         ByteArrayOutputStream message = new ByteArrayOutputStream();
-        for (int next = process.getInputStream().read(); next != 0; next = process.getInputStream().read()) {
+        for (int next = process.getInputStream().read();
+                next != 0;
+                next = process.getInputStream().read()) {
             if (next < 0) {
                 throw new EOFException("Chromium has exited; see its log");
             }

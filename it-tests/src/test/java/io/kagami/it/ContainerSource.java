@@ -82,13 +82,15 @@ final class ContainerSource implements SourceKafka {
     public int runTool(String mainClass, List<String> args, Path stdout) {
         List<String> command = new ArrayList<>(List.of(
                 "-Xmx512m",
-                "-Dlog4j.configuration=" + LOGGING.resolve("log4j-tool.properties").toUri(),
+                "-Dlog4j.configuration="
+                        + LOGGING.resolve("log4j-tool.properties").toUri(),
                 "-Dlog4j2.configurationFile=" + LOGGING.resolve("log4j2-tool.properties"),
                 "-cp",
                 String.join(File.pathSeparator, KafkaJars.classPath(spec.version(), Announce::say)),
                 mainClass));
         command.addAll(args);
-        Cli.Result result = Cli.run(Path.of(System.getProperty("java.home"), "bin/java").toString(), command);
+        Cli.Result result =
+                Cli.run(Path.of(System.getProperty("java.home"), "bin/java").toString(), command);
         try {
             Files.writeString(stdout, result.out());
             Files.writeString(stdout.resolveSibling(stdout.getFileName() + ".err"), result.err());

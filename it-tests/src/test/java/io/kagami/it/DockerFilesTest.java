@@ -33,7 +33,8 @@ class DockerFilesTest {
 
     @Test
     void prometheusScrapesEveryNode() {
-        String port = matches("compose.yaml", "KAFKA_METRICS_LISTENER: \\S+:(\\d+)").get(0);
+        String port =
+                matches("compose.yaml", "KAFKA_METRICS_LISTENER: \\S+:(\\d+)").get(0);
         List<String> nodes = matches("compose.yaml", "^  (kagami\\d):");
         assertThat(nodes).hasSize(3);
         assertThat(matches("prometheus.yml", "(kagami\\d:\\d+)"))

@@ -52,13 +52,18 @@ class EntrypointIT {
             })
     void aVariableBecomesAConfig(String name, String value, String expected) throws IOException {
         assertThat(launched(Map.of(name, value), "server"))
-                .contains(expected.replace("SECRETS", image.path("etc/kafka/secrets").toString()));
+                .contains(expected.replace(
+                        "SECRETS", image.path("etc/kafka/secrets").toString()));
     }
 
     @ParameterizedTest
     @CsvSource({
-        "KAFKA_VERSION, 4", "KAFKA_JMX_PORT, 9101", "KAFKA_LOG4J_LOGGERS, a=b", "KAFKA_PORT, tcp://10.0.0.1:9092",
-        "KAFKA_UI_SERVICE_HOST, 10.0.0.1", "KAFKA_PORT_9092_TCP_PROTO, tcp"
+        "KAFKA_VERSION, 4",
+        "KAFKA_JMX_PORT, 9101",
+        "KAFKA_LOG4J_LOGGERS, a=b",
+        "KAFKA_PORT, tcp://10.0.0.1:9092",
+        "KAFKA_UI_SERVICE_HOST, 10.0.0.1",
+        "KAFKA_PORT_9092_TCP_PROTO, tcp"
     })
     void otherVariablesAreNoConfigs(String name, String value) throws IOException {
         assertThat(launched(Map.of(name, value), "server")).doesNotContain("--override");
@@ -67,13 +72,18 @@ class EntrypointIT {
     @Test
     void theFileIsTheGivenOneOrTheMountedOneOrTheDefault() throws IOException {
         assertThat(launched(Map.of(), "server", "--override", "a=b"))
-                .startsWith("server", "--config", image.path("etc/kagami/kagami.properties").toString(), "--override");
-        String mounted =
-                Files.createFile(image.path("mnt/shared/config/server.properties")).toString();
+                .startsWith(
+                        "server",
+                        "--config",
+                        image.path("etc/kagami/kagami.properties").toString(),
+                        "--override");
+        String mounted = Files.createFile(image.path("mnt/shared/config/server.properties"))
+                .toString();
         assertThat(launched(Map.of(), "server")).startsWith("server", "--config", mounted);
         assertThat(launched(Map.of(), "server", "--config", "own")).doesNotContain(mounted);
         assertThat(launched(Map.of(), "server", "own")).startsWith("server", "own");
-        assertThat(launched(Map.of("KAFKA_NODE_ID", "2"), "mirrors", "--list")).startsWith("mirrors", "--list", "heap=");
+        assertThat(launched(Map.of("KAFKA_NODE_ID", "2"), "mirrors", "--list"))
+                .startsWith("mirrors", "--list", "heap=");
     }
 
     @ParameterizedTest
@@ -94,25 +104,39 @@ class EntrypointIT {
         String jaas = "org.apache.kafka.common.security.plain.PlainLoginModule required\n %s=\"pa$$ \\\\word #1\";";
         String clusterId = "5L6g3nShT-eMCtK--X86sw";
         Map<String, String> variables = Map.of(
-                "CLUSTER_ID", clusterId,
-                "KAFKA_NODE_ID", "7",
-                "KAFKA_LISTENERS", "SASL_PLAINTEXT://" + address,
-                "KAFKA_SASL_ENABLED_MECHANISMS", "PLAIN",
-                "KAFKA_LISTENER_NAME_SASL__PLAINTEXT_PLAIN_SASL_JAAS_CONFIG", jaas.formatted("user_ops"),
-                "KAFKA_LOG_DIRS", image.path("data").toString(),
-                "KAFKA_METRICS_LISTENER", "http://127.0.0.1:" + Ports.free(),
-                "KAFKA_NUM_PARTITIONS", "5",
-                "KAFKA_PORT", "tcp://127.0.0.1:9092");
+                "CLUSTER_ID",
+                clusterId,
+                "KAFKA_NODE_ID",
+                "7",
+                "KAFKA_LISTENERS",
+                "SASL_PLAINTEXT://" + address,
+                "KAFKA_SASL_ENABLED_MECHANISMS",
+                "PLAIN",
+                "KAFKA_LISTENER_NAME_SASL__PLAINTEXT_PLAIN_SASL_JAAS_CONFIG",
+                jaas.formatted("user_ops"),
+                "KAFKA_LOG_DIRS",
+                image.path("data").toString(),
+                "KAFKA_METRICS_LISTENER",
+                "http://127.0.0.1:" + Ports.free(),
+                "KAFKA_NUM_PARTITIONS",
+                "5",
+                "KAFKA_PORT",
+                "tcp://127.0.0.1:9092");
         image.spawn(variables);
         image.awaitHealthy();
         try (Admin admin = Admin.create(Map.of(
-                "bootstrap.servers", address,
-                "security.protocol", "SASL_PLAINTEXT",
-                "sasl.mechanism", "PLAIN",
-                "sasl.jaas.config", jaas.formatted("username=\"ops\" password")))) {
+                "bootstrap.servers",
+                address,
+                "security.protocol",
+                "SASL_PLAINTEXT",
+                "sasl.mechanism",
+                "PLAIN",
+                "sasl.jaas.config",
+                jaas.formatted("username=\"ops\" password")))) {
             assertThat(Fill.get(admin.describeCluster().clusterId())).isEqualTo(clusterId);
             ConfigResource broker = new ConfigResource(ConfigResource.Type.BROKER, "7");
-            Config config = Fill.get(admin.describeConfigs(List.of(broker)).all()).get(broker);
+            Config config =
+                    Fill.get(admin.describeConfigs(List.of(broker)).all()).get(broker);
             assertThat(config.get("num.partitions").value()).isEqualTo("5");
         }
         assertThat(image.stop()).isIn(0, 143);

@@ -70,7 +70,9 @@ final class ImageFiles implements AutoCloseable {
 
     void awaitHealthy() {
         Eventually.within(Duration.ofMinutes(2)).until(() -> {
-            assertThat(server.isAlive()).as("the server runs; its log:%n%s", log()).isTrue();
+            assertThat(server.isAlive())
+                    .as("the server runs; its log:%n%s", log())
+                    .isTrue();
             return healthCheck().exitCode() == 0;
         });
     }

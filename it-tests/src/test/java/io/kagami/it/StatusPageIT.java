@@ -29,7 +29,8 @@ class StatusPageIT {
     void aBrowserShowsAThousandTopicsAndMarkupAsText() throws IOException {
         Chromium.assumeInstalled();
         try (ScriptedSource source = ScriptedSource.start(1);
-                KagamiProcess kagami = KagamiProcess.start("page", Map.of("mirror.metadata.refresh.interval.ms", "2000"));
+                KagamiProcess kagami =
+                        KagamiProcess.start("page", Map.of("mirror.metadata.refresh.interval.ms", "2000"));
                 Chromium browser = Chromium.start("page")) {
             for (int i = 0; i < TOPICS; i++) {
                 create(source, "topic-" + i, 1);
@@ -37,7 +38,8 @@ class StatusPageIT {
             String url = kagami.http("/").uri().toString();
             browser.open(url);
             Eventually.succeeds(SOON, () -> assertThat(text(browser, "h2")).isEqualTo("No mirrors"));
-            assertThat(browser.evaluate("getComputedStyle(document.body).maxWidth")).isEqualTo("1180px");
+            assertThat(browser.evaluate("getComputedStyle(document.body).maxWidth"))
+                    .isEqualTo("1180px");
 
             // From here on, the page must refresh itself.
             kagami.createMirror("prod", source.bootstrap(), "topics.include=topic-.*");
@@ -50,9 +52,12 @@ class StatusPageIT {
             try (Operator operator = new Operator(kagami)) {
                 operator.done(PrivateApi.PAUSE_MIRROR_TOPICS, "prod", "topic-777");
             }
-            assertThat(browser.evaluate("document.getElementById('topics-prod').scrollTop = 900")).isEqualTo("900");
-            Eventually.succeeds(SOON, () -> assertThat(text(browser, ".topics tbody tr")).contains("topic-777", "PAUSED"));
-            assertThat(browser.evaluate("document.getElementById('topics-prod').scrollTop")).isEqualTo("900");
+            assertThat(browser.evaluate("document.getElementById('topics-prod').scrollTop = 900"))
+                    .isEqualTo("900");
+            Eventually.succeeds(
+                    SOON, () -> assertThat(text(browser, ".topics tbody tr")).contains("topic-777", "PAUSED"));
+            assertThat(browser.evaluate("document.getElementById('topics-prod').scrollTop"))
+                    .isEqualTo("900");
 
             browser.evaluate("document.getElementById('filter').focus()");
             browser.type("topic-10");
@@ -62,22 +67,25 @@ class StatusPageIT {
             Eventually.succeeds(SOON, () -> assertThat(text(browser, ".failures tbody tr:not([hidden])"))
                     .contains(MARKUP, "kagami mirrors --recover --mirror prod --topics topic-10"));
             assertThat(browser.evaluate(TOPIC_ROWS + ".length")).isEqualTo("11");
-            assertThat(browser.evaluate("document.querySelectorAll('main img, main script').length")).isEqualTo("0");
+            assertThat(browser.evaluate("document.querySelectorAll('main img, main script').length"))
+                    .isEqualTo("0");
             assertThat(browser.evaluate("document.title")).isEqualTo("Kagami node 1");
             assertThat(browser.events("Runtime.exceptionThrown")).isEmpty();
             assertThat(browser.events("Log.entryAdded")).isEmpty();
-            assertThat(browser.events("Network.requestWillBeSent"))
-                    .isNotEmpty()
-                    .allMatch(request -> Chromium.field(request.substring(request.indexOf("\"request\":")), "url").equals(url));
+            assertThat(browser.events("Network.requestWillBeSent")).isNotEmpty().allMatch(request -> Chromium.field(
+                            request.substring(request.indexOf("\"request\":")), "url")
+                    .equals(url));
 
             kagami.kill9();
-            Eventually.succeeds(SOON, () -> assertThat(text(browser, "#offline:not([hidden])")).contains("does not respond"));
+            Eventually.succeeds(SOON, () -> assertThat(text(browser, "#offline:not([hidden])"))
+                    .contains("does not respond"));
         }
     }
 
     /** Fails if the page takes longer than the HTTP client's timeout of 10 seconds. */
     private static void awaitPage(KagamiProcess node, String... texts) {
-        Eventually.within(SOON).untilAsserted(() -> assertThat(node.http("/").body()).contains(texts));
+        Eventually.within(SOON)
+                .untilAsserted(() -> assertThat(node.http("/").body()).contains(texts));
     }
 
     @Test

@@ -85,9 +85,12 @@ class TarballIT {
                 .redirectOutput(log.toFile())
                 .start();
         try {
-            Eventually.within(SOON).until(() -> !server.isAlive() || Checkout.read(log).contains(" ready: "));
+            Eventually.within(SOON)
+                    .until(() -> !server.isAlive() || Checkout.read(log).contains(" ready: "));
             assertThat(server.isAlive()).as(Checkout.read(log)).isTrue();
-            assertThat(mirrors(address, "--create", "--source", source.bootstrap()).err()).isEmpty();
+            assertThat(mirrors(address, "--create", "--source", source.bootstrap())
+                            .err())
+                    .isEmpty();
             mirrors(address, "--start", "--topics", TOPIC);
             Eventually.mirrored(SOON, source.bootstrap(), address, List.of(TOPIC));
             RawComparer.assertIdentical(source.bootstrap(), address, TOPIC);

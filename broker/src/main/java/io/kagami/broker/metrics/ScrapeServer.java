@@ -2,23 +2,16 @@ package io.kagami.broker.metrics;
 
 import io.kagami.broker.net.BindFailure;
 import io.kagami.protocol.Causes;
-import io.netty.channel.ChannelOption;
-import io.netty.channel.socket.ChannelInputShutdownEvent;
-import java.net.InetAddress;
-import java.util.ArrayDeque;
-import java.util.Map;
-import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.RejectedExecutionException;
 import io.kagami.protocol.Transports;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -31,8 +24,15 @@ import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.timeout.ReadTimeoutException;
 import io.netty.handler.timeout.ReadTimeoutHandler;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -77,7 +77,8 @@ public final class ScrapeServer implements AutoCloseable {
      * @param missing what is still missing for being ready; empty = ready
      * @param troubles what is wrong although clients are served, a line each
      */
-    public ScrapeServer(Supplier<String> metrics, Supplier<List<String>> missing, Supplier<List<String>> troubles, Page page) {
+    public ScrapeServer(
+            Supplier<String> metrics, Supplier<List<String>> missing, Supplier<List<String>> troubles, Page page) {
         this.metrics = metrics;
         this.missing = missing;
         this.troubles = troubles;

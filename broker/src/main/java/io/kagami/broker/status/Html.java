@@ -34,7 +34,9 @@ final class Html {
                 case '\'' -> out.append("&#39;");
                 case '\n', '\r', '\t' -> out.append(' ');
                 // Format characters, such as a right-to-left override, would reorder the text around them.
-                default -> out.appendCodePoint(Character.isISOControl(c) || Character.getType(c) == Character.FORMAT ? 0xFFFD : c);
+                default ->
+                    out.appendCodePoint(
+                            Character.isISOControl(c) || Character.getType(c) == Character.FORMAT ? 0xFFFD : c);
             }
         });
         if (text.codePointCount(0, text.length()) > TEXT_MAX) {

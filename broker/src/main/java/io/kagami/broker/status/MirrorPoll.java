@@ -60,7 +60,8 @@ final class MirrorPoll {
     /** Call {@link #request} and {@link #collect} first. */
     MirrorStatus status(String bootstrapServers) {
         long nowMs = elapsedMs.getAsLong();
-        String silence = "The mirror's coordinator has not responded for " + Figures.duration(nowMs - requestedAtMs) + ".";
+        String silence =
+                "The mirror's coordinator has not responded for " + Figures.duration(nowMs - requestedAtMs) + ".";
         if (latest == null || nowMs - latest.atMs() > OUTDATED_MAX_MS) {
             return MirrorStatus.unknown(name, bootstrapServers, silence);
         }
@@ -69,7 +70,9 @@ final class MirrorPoll {
         }
         return MirrorStatus.of(
                 latest.description(),
-                inFlight == null ? null : silence + " These values are " + Figures.duration(nowMs - latest.atMs()) + " old.");
+                inFlight == null
+                        ? null
+                        : silence + " These values are " + Figures.duration(nowMs - latest.atMs()) + " old.");
     }
 
     List<LagHistory.Sample> history() {

@@ -17,8 +17,7 @@ record Remedy(String error, String advice, String options) {
                     "the logs diverge",
                     "Fail over to keep the destination's records, or truncate them to follow the source:",
                     TRUNCATE),
-            new Remedy(
-                    "are not on the source", "Move the destination's own records to a salvage file:", TRUNCATE),
+            new Remedy("are not on the source", "Move the destination's own records to a salvage file:", TRUNCATE),
             new Remedy(
                     "no alignment position",
                     "In a failback, check cluster.id. Otherwise, copy the topic again:",
@@ -42,15 +41,22 @@ record Remedy(String error, String advice, String options) {
             new Remedy("would create a loop", "Stop the topic in the other mirror, then retry:", RECOVER),
             new Remedy("the source denies READ on topic", "Grant the ACL on the source, then retry:", RECOVER),
             new Remedy(
-                    "the destination log is offline", "Fix the disk or file that the server log names, then retry:", RECOVER),
+                    "the destination log is offline",
+                    "Fix the disk or file that the server log names, then retry:",
+                    RECOVER),
             new Remedy(
                     "invalid data from the source",
                     "Move the source's leader to a healthy replica, or set bad.batch.policy=quarantine, then retry:",
                     RECOVER),
             new Remedy(
-                    "this partition alone is too large", "Raise mirror.fetch.hard.max.bytes, restart, then retry:", RECOVER),
+                    "this partition alone is too large",
+                    "Raise mirror.fetch.hard.max.bytes, restart, then retry:",
+                    RECOVER),
             new Remedy("see the source broker's log", "Fix the source's internal error, then retry:", RECOVER),
-            new Remedy("a source quota has blocked a batch", "Raise the mirror's quota on the source, then retry:", RECOVER),
+            new Remedy(
+                    "a source quota has blocked a batch",
+                    "Raise the mirror's quota on the source, then retry:",
+                    RECOVER),
             new Remedy(
                     "overlaps mirrored records", "A source that changes batch boundaries cannot be mirrored.", null));
 

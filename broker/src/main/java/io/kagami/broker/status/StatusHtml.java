@@ -72,11 +72,14 @@ final class StatusHtml {
             note(Severity.ERROR, "This node is not ready: " + cluster.notReady());
         } else {
             if (!cluster.hasQuorum()) {
-                note(Severity.ERROR, "This node has no metadata quorum, so its view of the cluster may be out of date.");
+                note(
+                        Severity.ERROR,
+                        "This node has no metadata quorum, so its view of the cluster may be out of date.");
             }
             notes(Severity.WARNING, cluster.troubles());
             if (mirrors.isEmpty()) {
-                html.add("<section><h2>No mirrors</h2><p>Create one with <code>kagami mirrors --create</code>.</p></section>\n");
+                html.add(
+                        "<section><h2>No mirrors</h2><p>Create one with <code>kagami mirrors --create</code>.</p></section>\n");
             }
             mirrors.forEach(mirror -> mirror(mirror.status(), LagChart.of(mirror.history(), elapsedMs)));
             nodes(cluster);
@@ -106,8 +109,15 @@ final class StatusHtml {
         notes(Severity.WARNING, mirror.notes());
         html.add("<div class=\"overview\"><dl>");
         Label source = mirror.source();
-        html.add("<div><dt>Source</dt><dd class=\"{}\">{}</dd></div>", source.severity().cssClass(), source.text());
-        figure("Topics", mirror.topics() == null ? Figures.UNKNOWN : Figures.count(mirror.topics().size()));
+        html.add(
+                "<div><dt>Source</dt><dd class=\"{}\">{}</dd></div>",
+                source.severity().cssClass(),
+                source.text());
+        figure(
+                "Topics",
+                mirror.topics() == null
+                        ? Figures.UNKNOWN
+                        : Figures.count(mirror.topics().size()));
         figure("Lag in records", Figures.lag(mirror.records(), Figures::count));
         figure("Time behind", Figures.lag(mirror.millis(), Figures::duration));
         html.add("</dl>");

@@ -67,7 +67,8 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
 
     /** Starts the lag history, unless the page is off on this listener. The timer only hands the work to the page's thread. */
     public synchronized void startSampling(ScheduledExecutorService timer, InetAddress listener) {
-        if (access == StatusPageAccess.ENABLED || (access == StatusPageAccess.LOOPBACK && listener.isLoopbackAddress())) {
+        if (access == StatusPageAccess.ENABLED
+                || (access == StatusPageAccess.LOOPBACK && listener.isLoopbackAddress())) {
             sampling = timer.scheduleWithFixedDelay(
                     this::sample, SAMPLE_INTERVAL_MS, SAMPLE_INTERVAL_MS, TimeUnit.MILLISECONDS);
         }

@@ -131,7 +131,9 @@ class ScrapeServerTest {
             for (int i = 0; i <= ScrapeLoop.QUEUED_MAX; i++) {
                 assertThat(loop.submit(released::join)).isNotDone();
             }
-            assertThat(loop.submit(released::join).handle((none, failure) -> failure).join())
+            assertThat(loop.submit(released::join)
+                            .handle((none, failure) -> failure)
+                            .join())
                     .isInstanceOf(RejectedExecutionException.class);
         }
     }

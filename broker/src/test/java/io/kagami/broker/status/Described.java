@@ -2,8 +2,8 @@ package io.kagami.broker.status;
 
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
-import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.Uuid;

@@ -43,11 +43,13 @@ class MirrorStatusTest {
         "CONFIG_HELD, , retention.ms is held, Needs attention, Sync of configs: retention.ms is held",
         "FAILED, denied, a detail, Needs attention, Sync of configs: denied"
     })
-    void aDifferenceIsShownButOnlyAFaultOfASyncNeedsAttention(String state, String error, String note, String verdict, String shown) {
+    void aDifferenceIsShownButOnlyAFaultOfASyncNeedsAttention(
+            String state, String error, String note, String verdict, String shown) {
         MirrorSync sync = new MirrorSync("configs", state, error, 0, List.of(note));
         MirrorStatus status = MirrorStatus.of(mirror("connected", List.of(sync), topic("t", "MIRRORING:0")), null);
         assertThat(status.verdict().text()).isEqualTo(verdict);
-        assertThat(Stream.concat(status.notes().stream(), status.differences().stream())).containsExactly(shown);
+        assertThat(Stream.concat(status.notes().stream(), status.differences().stream()))
+                .containsExactly(shown);
     }
 
     @Test
@@ -82,7 +84,7 @@ class MirrorStatusTest {
     @Test
     void everyRemedyIsForADocumentedError() throws IOException {
         List<String> rows = Files.readAllLines(Path.of("..", "docs", "troubleshooting.md"));
-        assertThat(Remedy.KNOWN).allSatisfy(remedy -> assertThat(rows)
-                .anyMatch(row -> row.contains("`" + remedy.error() + "`")));
+        assertThat(Remedy.KNOWN)
+                .allSatisfy(remedy -> assertThat(rows).anyMatch(row -> row.contains("`" + remedy.error() + "`")));
     }
 }

@@ -36,7 +36,8 @@ class StatusPageTest {
     private final AtomicInteger describes = new AtomicInteger();
     private volatile ClusterStatus cluster = cluster(true, true);
     private volatile Map<String, MirrorSpec> mirrors = Map.of(
-            "prod", new MirrorSpec("prod", "id", Map.of("bootstrap.servers", "source:9092", "ssl.key.password", "s3cret")));
+            "prod",
+            new MirrorSpec("prod", "id", Map.of("bootstrap.servers", "source:9092", "ssl.key.password", "s3cret")));
     private volatile CompletableFuture<MirrorDescription> description =
             CompletableFuture.completedFuture(mirror("connected", topic("orders", "MIRRORING:1234")));
 
