@@ -22,6 +22,7 @@ import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.runtime.RunningMirrors;
 import io.kagami.mirror.status.MirrorPeer;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.PrivateApi;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
@@ -158,6 +159,11 @@ public final class BrokerMirrors implements AutoCloseable {
         return mirrors;
     }
 
+    /** The calls between the brokers, which the metrics use too. */
+    public NodeCalls calls() {
+        return calls;
+    }
+
     /** Synced offsets do not expire while their topic is mirrored; their retention starts at the stop. */
     public OffsetRetention offsetRetention() {
         return states::retentionStartMs;
@@ -200,6 +206,11 @@ public final class BrokerMirrors implements AutoCloseable {
             }
         }
         return CompletableFuture.allOf(releases.toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Describes a mirror and its partitions, wherever its coordinator is. */
+    public CompletionStage<MirrorDescription> describe(String mirror) {
+        return engine.describe(mirror, true);
     }
 
     /** Durable phase of a partition; null when none is known. */
