@@ -5,18 +5,19 @@ import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterClient;
 import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /** The connection that the commands of {@code kagami shell} share. {@link ConnectionOptions} uses it for a command that names no other. */
 final class ShellConnection implements Clusters, AutoCloseable {
-    /** Longer than any drain. The {@link Wire} of each command applies the actual timeout. */
-    private static final Duration LONG_REQUEST_TIMEOUT = Duration.ofDays(2);
+    private static final int LONG_RUNNING_CLIENTS_MAX = 4;
 
     private final Clusters clusters;
     private final Function<Duration, ClientOptions> options;
     private final RetainedClient regular;
-    /** A broker responds in order, so a long request on the regular connection would block the requests that show its progress. */
-    private final RetainedClient longRunning;
+    /** By request timeout. A broker responds in order, so a long request on the regular connection would also block the requests for its progress. */
+    private final Map<Duration, RetainedClient> longRunning = new ConcurrentHashMap<>();
 
     /**
      * @param options returns the options for a minimum request timeout, always with the same login
@@ -25,8 +26,11 @@ final class ShellConnection implements Clusters, AutoCloseable {
     ShellConnection(Clusters clusters, Function<Duration, ClientOptions> options) {
         this.clusters = clusters;
         this.options = options;
-        this.regular = new RetainedClient(() -> clusters.client(options.apply(Duration.ZERO)));
-        this.longRunning = new RetainedClient(() -> clusters.client(options.apply(LONG_REQUEST_TIMEOUT)));
+        this.regular = retain(Duration.ZERO);
+    }
+
+    private RetainedClient retain(Duration patience) {
+        return new RetainedClient(() -> clusters.client(options.apply(patience)));
     }
 
     /** Closing the wire leaves the connection open. */
@@ -34,8 +38,9 @@ final class ShellConnection implements Clusters, AutoCloseable {
         if (patience.isZero()) {
             return new Wire(regular, options.apply(patience), "--bootstrap-server");
         }
-        longRunning.learn(regular.brokers());
-        return new Wire(longRunning, options.apply(patience), "--bootstrap-server");
+        RetainedClient client = longRunning.computeIfAbsent(patience, this::retain);
+        client.learn(regular.brokers());
+        return new Wire(client, options.apply(patience), "--bootstrap-server");
     }
 
     String address() {
@@ -45,7 +50,11 @@ final class ShellConnection implements Clusters, AutoCloseable {
     /** Call between commands. */
     void dropAbandonedRequests() {
         regular.dropAbandonedRequests();
-        longRunning.dropAbandonedRequests();
+        if (longRunning.size() > LONG_RUNNING_CLIENTS_MAX) {
+            longRunning.values().forEach(RetainedClient::shutDown);
+            longRunning.clear();
+        }
+        longRunning.values().forEach(RetainedClient::dropAbandonedRequests);
     }
 
     /** A separate client, for a command with connection options of its own. */
@@ -57,6 +66,6 @@ final class ShellConnection implements Clusters, AutoCloseable {
     @Override
     public void close() {
         regular.shutDown();
-        longRunning.shutDown();
+        longRunning.values().forEach(RetainedClient::shutDown);
     }
 }
