@@ -101,6 +101,7 @@ class MetricsIT {
     }
 
     @Test
+    @FullTier
     void aMirrorReportsTheCertificatesOfItsNextConnection() throws Exception {
         String series = "kagami_mirror_certificate_expiry_timestamp_seconds{mirror=\"m\",store=\"%s\"}";
         Path store = Files.writeString(mirrorFiles.resolve("client.pem"), pem(ca.issue("a", Duration.ofDays(20))));
