@@ -71,6 +71,15 @@ record Remedy(String error, String advice, String options) {
 
     /** Empty if there is none. */
     String command(String mirror, String topic) {
-        return options == null ? "" : "kagami mirrors " + options + " --mirror " + mirror + " --topics " + topic;
+        if (options == null) {
+            return "";
+        }
+        return "kagami mirrors " + options + " --mirror " + mirror + " --topics " + onlyMatching(topic);
+    }
+
+    /** {@code --topics} takes patterns, and a remedy that stops or truncates must not select another topic. */
+    private static String onlyMatching(String topic) {
+        String pattern = topic.equalsIgnoreCase("all") ? "(" + topic + ")" : topic.replace(".", "\\.");
+        return pattern.equals(topic) ? topic : "'" + pattern + "'";
     }
 }

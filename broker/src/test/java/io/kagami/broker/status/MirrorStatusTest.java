@@ -80,6 +80,12 @@ class MirrorStatusTest {
         assertThat(Remedy.of(error).command("m", "t")).isEqualTo(command);
     }
 
+    @Test
+    void aRemedySelectsOnlyItsTopic() {
+        assertThat(Remedy.of("").command("m", "pay.eu")).endsWith("--topics 'pay\\.eu'");
+        assertThat(Remedy.of("").command("m", "all")).endsWith("--topics '(all)'");
+    }
+
     /** ManualTest in turn checks that the sources contain the messages of that page. */
     @Test
     void everyRemedyIsForADocumentedError() throws IOException {
