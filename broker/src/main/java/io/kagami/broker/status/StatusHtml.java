@@ -72,11 +72,14 @@ final class StatusHtml {
             note(Severity.ERROR, "This node is not ready: " + cluster.notReady());
         } else {
             if (!cluster.hasQuorum()) {
-                note(Severity.ERROR, "This node has no metadata quorum, so its view of the cluster may be out of date.");
+                note(
+                        Severity.ERROR,
+                        "This node has no metadata quorum, so its view of the cluster may be out of date.");
             }
-            notes(cluster.troubles());
+            notes(Severity.WARNING, cluster.troubles());
             if (mirrors.isEmpty()) {
-                html.add("<section><h2>No mirrors</h2><p>Create one with <code>kagami mirrors --create</code>.</p></section>\n");
+                html.add(
+                        "<section><h2>No mirrors</h2><p>Create one with <code>kagami mirrors --create</code>.</p></section>\n");
             }
             mirrors.forEach(mirror -> mirror(mirror.status(), LagChart.of(mirror.history(), elapsedMs)));
             nodes(cluster);
@@ -88,10 +91,10 @@ final class StatusHtml {
         html.add("<p class=\"note {}\">{}</p>\n", severity.cssClass(), text);
     }
 
-    private void notes(List<String> notes) {
-        notes.stream().limit(NOTES_MAX).forEach(note -> note(Severity.WARNING, note));
+    private void notes(Severity severity, List<String> notes) {
+        notes.stream().limit(NOTES_MAX).forEach(note -> note(severity, note));
         if (notes.size() > NOTES_MAX) {
-            note(Severity.WARNING, "and " + Figures.count(notes.size() - NOTES_MAX) + " more");
+            note(severity, "and " + Figures.count(notes.size() - NOTES_MAX) + " more");
         }
     }
 
@@ -103,17 +106,25 @@ final class StatusHtml {
         html.add("<section><div class=\"title\"><h2>{}</h2>", mirror.name());
         badge(mirror.verdict());
         html.add("<p>from {}</p></div>\n", mirror.bootstrapServers());
-        notes(mirror.notes());
+        notes(Severity.WARNING, mirror.notes());
         html.add("<div class=\"overview\"><dl>");
         Label source = mirror.source();
-        html.add("<div><dt>Source</dt><dd class=\"{}\">{}</dd></div>", source.severity().cssClass(), source.text());
-        figure("Topics", mirror.topics() == null ? Figures.UNKNOWN : Figures.count(mirror.topics().size()));
+        html.add(
+                "<div><dt>Source</dt><dd class=\"{}\">{}</dd></div>",
+                source.severity().cssClass(),
+                source.text());
+        figure(
+                "Topics",
+                mirror.topics() == null
+                        ? Figures.UNKNOWN
+                        : Figures.count(mirror.topics().size()));
         figure("Lag in records", Figures.lag(mirror.records(), Figures::count));
         figure("Time behind", Figures.lag(mirror.millis(), Figures::duration));
         html.add("</dl>");
         chart(chart);
         html.add("</div>\n");
         syncs(mirror.syncs());
+        notes(Severity.INACTIVE, mirror.differences());
         if (!mirror.failures().isEmpty()) {
             failures(mirror);
         }
@@ -151,7 +162,7 @@ final class StatusHtml {
     private void syncs(List<MirrorSync> syncs) {
         html.add("<p class=\"syncs\">");
         for (MirrorSync sync : syncs) {
-            if (!sync.name().equals("drain")) {
+            if (!sync.name().equals("drain") && !sync.state().equals("NOT_APPLICABLE")) {
                 long agoMs = sync.lastSuccessAgoMs();
                 html.add(
                         "<span>Sync of {}: <b>{}</b>{}</span>",

@@ -4,10 +4,12 @@ import static io.kagami.broker.status.Described.mirror;
 import static io.kagami.broker.status.Described.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.protocol.MirrorMessages.MirrorSync;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,6 +35,21 @@ class MirrorStatusTest {
         assertThat(status.verdict().text()).isEqualTo(verdict);
         assertThat(Figures.lag(status.records(), Figures::count)).isEqualTo(records);
         assertThat(Figures.lag(status.millis(), Figures::duration)).isEqualTo(behind);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "OK, , differs: min.insync.replicas, Caught up, Difference in configs: min.insync.replicas",
+        "CONFIG_HELD, , retention.ms is held, Needs attention, Sync of configs: retention.ms is held",
+        "FAILED, denied, a detail, Needs attention, Sync of configs: denied"
+    })
+    void aDifferenceIsShownButOnlyAFaultOfASyncNeedsAttention(
+            String state, String error, String note, String verdict, String shown) {
+        MirrorSync sync = new MirrorSync("configs", state, error, 0, List.of(note));
+        MirrorStatus status = MirrorStatus.of(mirror("connected", List.of(sync), topic("t", "MIRRORING:0")), null);
+        assertThat(status.verdict().text()).isEqualTo(verdict);
+        assertThat(Stream.concat(status.notes().stream(), status.differences().stream()))
+                .containsExactly(shown);
     }
 
     @Test
@@ -63,11 +80,17 @@ class MirrorStatusTest {
         assertThat(Remedy.of(error).command("m", "t")).isEqualTo(command);
     }
 
+    @Test
+    void aRemedySelectsOnlyItsTopic() {
+        assertThat(Remedy.of("").command("m", "pay.eu")).endsWith("--topics 'pay\\.eu'");
+        assertThat(Remedy.of("").command("m", "all")).endsWith("--topics '(all)'");
+    }
+
     /** ManualTest in turn checks that the sources contain the messages of that page. */
     @Test
     void everyRemedyIsForADocumentedError() throws IOException {
         List<String> rows = Files.readAllLines(Path.of("..", "docs", "troubleshooting.md"));
-        assertThat(Remedy.KNOWN).allSatisfy(remedy -> assertThat(rows)
-                .anyMatch(row -> row.contains("`" + remedy.error() + "`")));
+        assertThat(Remedy.KNOWN)
+                .allSatisfy(remedy -> assertThat(rows).anyMatch(row -> row.contains("`" + remedy.error() + "`")));
     }
 }
