@@ -25,7 +25,7 @@ x-kagami-environment: &kagami-environment
   KAFKA_CONTROLLER_QUORUM_VOTERS: 1@kagami1:9093,2@kagami2:9093,3@kagami3:9093
   KAFKA_DEFAULT_REPLICATION_FACTOR: 3
   KAFKA_MIN_INSYNC_REPLICAS: 2
-  KAFKA_METRICS_LISTENER: http://0.0.0.0:9404
+  KAFKA_METRICS_LISTENER: http://0.0.0.0:9464
   KAFKA_STATUS_PAGE_ENABLE: "true"
 
 services:
@@ -58,7 +58,7 @@ services:
       KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9092,NETWORK://kagami1:19092
     ports:
       - "127.0.0.1:9092:9092"
-      - "127.0.0.1:9404:9404"
+      - "127.0.0.1:9464:9464"
     volumes:
       - kagami1-data:/data
 
@@ -70,7 +70,7 @@ services:
       KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9192,NETWORK://kagami2:19092
     ports:
       - "127.0.0.1:9192:9092"
-      - "127.0.0.1:9405:9404"
+      - "127.0.0.1:9465:9464"
     volumes:
       - kagami2-data:/data
 
@@ -82,7 +82,7 @@ services:
       KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9292,NETWORK://kagami3:19092
     ports:
       - "127.0.0.1:9292:9092"
-      - "127.0.0.1:9406:9404"
+      - "127.0.0.1:9466:9464"
     volumes:
       - kagami3-data:/data
 

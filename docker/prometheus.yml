@@ -8,4 +8,4 @@ rule_files:
 scrape_configs:
   - job_name: kagami
     static_configs:
-      - targets: ["kagami1:9404", "kagami2:9404", "kagami3:9404"]
+      - targets: ["kagami1:9464", "kagami2:9464", "kagami3:9464"]

@@ -638,7 +638,7 @@ final class MirrorsCommand implements Callable<Integer> {
         return mirror == null ? List.of() : List.of(mirror);
     }
 
-    /** Of --describe: what to show. The shell filters what the broker sent. */
+    /** Of --describe: what to show. The CLI filters what the broker sent. */
     private Predicate<String> topicFilter() {
         Predicate<String> wanted =
                 topics.isEmpty() || topics.contains("all") ? name -> true : TopicFilter.anyOf(topics, spec);

@@ -1,16 +1,17 @@
 package io.kagami.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.stream.Stream;
-import io.kagami.protocol.PrivateApi;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
-import io.kagami.protocol.MirrorMessages.MirrorFinding;
-import java.util.Map;
-import java.util.List;
-import org.junit.jupiter.params.provider.CsvSource;
+
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.PrivateApi;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class InspectionCommandsTest {
     private static final long GIB = 1L << 30;
@@ -18,7 +19,10 @@ class InspectionCommandsTest {
     private final ShellRun shell = new ShellRun();
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
             --verify                                            | --mirror is missing
             --verify --mirror m --rate 0                        | expected bytes per second above 0
             --verify --mirror m --from-offset 5 --to-offset 5   | --to-offset is exclusive
@@ -45,21 +49,29 @@ class InspectionCommandsTest {
     @CsvSource({"WARNING, 0, true", "ERROR, 1, false"})
     void onlyErrorsFailACheckAndTextsStayText(Severity severity, int exitCode, boolean ready) {
         MirrorFinding finding = new MirrorFinding(severity, "SYNC", null, "group \u001b[2J");
-        shell.cluster.answers.put(PrivateApi.CHECK_CLUSTER_MIRROR, new CheckClusterMirrorResponse((short) 0, null, 1, 2, -1, List.of(finding)));
+        shell.cluster.answers.put(
+                PrivateApi.CHECK_CLUSTER_MIRROR,
+                new CheckClusterMirrorResponse((short) 0, null, 1, 2, -1, List.of(finding)));
 
-        assertThat(shell.run("mirrors", "--check", "--mirror", "m", "--max-lag", "5")).isEqualTo(exitCode);
+        assertThat(shell.run("mirrors", "--check", "--mirror", "m", "--max-lag", "5"))
+                .isEqualTo(exitCode);
         assertThat(shell.out()).contains("lag unknown", "SYNC: group").doesNotContain("\u001b");
-        assertThat(shell.cluster.asked).containsExactly(new MirrorTopicsRequest("m", List.of(), List.of(), List.of("max-lag-ms=5000")));
+        assertThat(shell.cluster.asked)
+                .containsExactly(new MirrorTopicsRequest("m", List.of(), List.of(), List.of("max-lag-ms=5000")));
         assertThat(shell.run("mirrors", "--check", "--mirror", "m", "--json")).isEqualTo(exitCode);
         assertThat(shell.out()).contains("\"ready\": " + ready, "\"lagMs\": null");
     }
 
     @ParameterizedTest
     @CsvSource({"10, 1, false,", "12, 3, false, ERROR", "12, 3, true, WARNING", "12, 2, false,", "-1, 3, false,"})
-    void theFullestBrokerDecidesWhetherACopyFits(long gibibytes, int replicationFactor, boolean upperBound, Severity severity) {
-        DiskForecast disk = new DiskForecast(gibibytes * GIB, replicationFactor, Map.of(1, 100 * GIB, 2, 10 * GIB, 3, 100 * GIB), upperBound);
+    void theFullestBrokerDecidesWhetherACopyFits(
+            long gibibytes, int replicationFactor, boolean upperBound, Severity severity) {
+        DiskForecast disk = new DiskForecast(
+                gibibytes * GIB, replicationFactor, Map.of(1, 100 * GIB, 2, 10 * GIB, 3, 100 * GIB), upperBound);
 
-        assertThat(disk.findings()).extracting(MirrorFinding::severity).isEqualTo(Stream.ofNullable(severity).toList());
+        assertThat(disk.findings())
+                .extracting(MirrorFinding::severity)
+                .isEqualTo(Stream.ofNullable(severity).toList());
         assertThat(disk.findings()).allMatch(finding -> finding.text().startsWith("broker 2 has 10.0 GiB free"));
     }
 }

@@ -1,8 +1,5 @@
 package io.kagami.it;
 
-import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
-import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
-import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import static io.kagami.it.SecuredClients.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,9 +14,12 @@ import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import io.kagami.protocol.PrivateApi;
 import java.util.EnumSet;
@@ -82,9 +82,16 @@ class AccessControlIT {
                         .as("%s", api)
                         .isEqualTo(!api.name().matches(allowed.replace(' ', '|')));
                 assertThat(isDenied(user, api, "foreign"))
-                        .as("%s on another mirror", api) .isTrue(); }
- Body stored = new PlanClusterMirrorRequest(new MirrorTopicsRequest(operation, List.of(), List.of(), List.of()), Map.of());
- assertThat(user.ask(PrivateApi.PLAN_CLUSTER_MIRROR, stored, PlanClusterMirrorResponse.class).errorCode() == DENIED).as("a plan with stored configs").isEqualTo(!operation.equals("ALTER"));
+                        .as("%s on another mirror", api)
+                        .isTrue();
+            }
+            Body stored = new PlanClusterMirrorRequest(
+                    new MirrorTopicsRequest(operation, List.of(), List.of(), List.of()), Map.of());
+            assertThat(user.ask(PrivateApi.PLAN_CLUSTER_MIRROR, stored, PlanClusterMirrorResponse.class)
+                                    .errorCode()
+                            == DENIED)
+                    .as("a plan with stored configs")
+                    .isEqualTo(!operation.equals("ALTER"));
         }
     }
 
@@ -100,9 +107,12 @@ class AccessControlIT {
                     case WRITE_MIRROR_STATES -> new WriteMirrorStatesRequest(mirror, List.of());
                     case READ_MIRROR_OFFSETS -> new ReadMirrorOffsetsRequest("source", List.of());
                     case BUMP_LEADER_EPOCHS -> new BumpLeaderEpochsRequest(List.of());
-                    case PLAN_CLUSTER_MIRROR -> new PlanClusterMirrorRequest(new MirrorTopicsRequest(mirror, List.of(), List.of(), List.of()), unreachableSource());
- case VERIFY_MIRROR_RECORDS -> new VerifyMirrorRecordsRequest(mirror, "topic", 0, 0, 1, 1, List.of());
- default -> new MirrorTopicsRequest(mirror, List.of("all"), List.of(), List.of());
+                    case PLAN_CLUSTER_MIRROR ->
+                        new PlanClusterMirrorRequest(
+                                new MirrorTopicsRequest(mirror, List.of(), List.of(), List.of()), unreachableSource());
+                    case VERIFY_MIRROR_RECORDS ->
+                        new VerifyMirrorRecordsRequest(mirror, "topic", 0, 0, 1, 1, List.of());
+                    default -> new MirrorTopicsRequest(mirror, List.of("all"), List.of(), List.of());
                 };
         return user.ask(api, request, Body.class).toString().contains("errorCode=" + DENIED + ",");
     }

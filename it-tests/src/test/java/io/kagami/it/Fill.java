@@ -140,19 +140,19 @@ final class Fill {
         }
     }
 
-
     /** Writes batches of five records to every partition. */
     static void batches(String bootstrap, String topic, int partitions, int batches) {
-        try (KafkaProducer<byte[], byte[]> producer = producer(bootstrap, Map.of(ProducerConfig.LINGER_MS_CONFIG, 60_000))) {
+        try (KafkaProducer<byte[], byte[]> producer =
+                producer(bootstrap, Map.of(ProducerConfig.LINGER_MS_CONFIG, 60_000))) {
             for (int batch = 0; batch < batches; batch++) {
                 List<Future<RecordMetadata>> sent = new ArrayList<>();
                 for (int i = 0; i < 5 * partitions; i++) {
-                    sent.add(producer.send(new ProducerRecord<>(topic, i % partitions, bytes("key-" + i), new byte[1_000])));
+                    sent.add(producer.send(
+                            new ProducerRecord<>(topic, i % partitions, bytes("key-" + i), new byte[1_000])));
                 }
                 producer.flush();
                 sent.forEach(Fill::get);
             }
         }
     }
-
 }

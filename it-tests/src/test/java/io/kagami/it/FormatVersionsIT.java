@@ -3,6 +3,7 @@ package io.kagami.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.it.security.Jaas;
+import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -141,6 +142,19 @@ class FormatVersionsIT {
             Fill.one(cluster.bootstrap(), "stopped");
             assertThat(values(cluster.node(3), "restarted", "read_committed")).containsExactly("a", "b", "c");
             assertThat(values(cluster.node(3), "stopped", "read_committed")).containsExactly("a", "b", "c", "served");
+        }
+    }
+
+    @Test
+    void version6KeepsWhatTheStartPositionLeftOut() throws IOException {
+        try (KagamiProcess kagami = open(6, "latest");
+                Operator operator = new Operator(kagami)) {
+            Eventually.succeeds(SOON, () -> assertThat(
+                            operator.partition("dr", "running", 0).leftOut())
+                    .isEqualTo(new MirrorLeftOut("latest", 0, 3, false)));
+            assertThat(operator.receipts("stopped")).singleElement().asString().contains("leftOut", "endOffset=3");
+            Fill.one(kagami.bootstrap(), "stopped");
+            assertThat(values(kagami, "stopped", "read_committed")).containsExactly("served");
         }
     }
 

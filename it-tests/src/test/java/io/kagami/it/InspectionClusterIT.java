@@ -1,13 +1,14 @@
 package io.kagami.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
-import java.nio.file.Path;
-import java.util.Map;
-import java.util.List;
-import java.io.IOException;
-import org.junit.jupiter.api.extension.ExtendWith;
+
 import io.kagami.it.security.CertificateAuthority;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** {@code kagami mirrors --plan}, {@code --verify} and {@code --check} on three secured nodes. */
 @FullTier
@@ -19,7 +20,8 @@ class InspectionClusterIT {
     private SecuredCluster cluster;
 
     private Cli.Result run(int via, String arguments) throws IOException {
-        Path config = cluster.client("admin", via).write(cluster.nodes().node(via).dir());
+        Path config =
+                cluster.client("admin", via).write(cluster.nodes().node(via).dir());
         return Cli.kagami(("mirrors --mirror prod --command-config " + config + " " + arguments).split(" "));
     }
 
@@ -33,19 +35,34 @@ class InspectionClusterIT {
     void everyReplicaIsComparedOrNamed(SourceKafka source) throws Exception {
         Fill.create(source.bootstrap(), TOPIC, PARTITIONS, Map.of());
         Fill.batches(source.bootstrap(), TOPIC, PARTITIONS, 40);
-        cluster = SecuredCluster.stopped("inspection-cluster", new CertificateAuthority(TestDirs.fresh("inspection-ca"), "ca"),
-                Map.of("super.users", "User:node;User:admin;User:ANONYMOUS", "default.replication.factor", "3", "min.insync.replicas", "2"));
+        cluster = SecuredCluster.stopped(
+                "inspection-cluster",
+                new CertificateAuthority(TestDirs.fresh("inspection-ca"), "ca"),
+                Map.of(
+                        "super.users",
+                        "User:node;User:admin;User:ANONYMOUS",
+                        "default.replication.factor",
+                        "3",
+                        "min.insync.replicas",
+                        "2"));
         try (KagamiCluster nodes = cluster.nodes()) {
             nodes.start();
             nodes.awaitBrokers();
-            assertThat(run(1, "--plan --source " + source.bootstrap() + " --topics " + TOPIC).ok().out())
-                    .contains("with replication factor 3", "min.insync.replicas is 1 on the source and 2 on the destination", "No problems found.");
+            assertThat(run(1, "--plan --source " + source.bootstrap() + " --topics " + TOPIC)
+                            .ok()
+                            .out())
+                    .contains(
+                            "with replication factor 3",
+                            "min.insync.replicas is 1 on the source and 2 on the destination",
+                            "No problems found.");
             run(1, "--create --source " + source.bootstrap()).ok();
             run(2, "--plan --topics " + TOPIC).ok();
             run(2, "--start --topics " + TOPIC).ok();
             Eventually.mirrored(KagamiCluster.SOON, source.bootstrap(), nodes.bootstrap(), List.of(TOPIC));
             nodes.awaitInSync();
-            assertThat(run(3, "--verify --rate 400K").ok().out()).containsPattern(TOPIC + " +3 +600 ").contains("No differences.");
+            assertThat(run(3, "--verify --rate 400K").ok().out())
+                    .containsPattern(TOPIC + " +3 +600 ")
+                    .contains("No differences.");
             Eventually.succeeds(KagamiCluster.SOON, () -> run(3, "--check").ok());
 
             int leader = nodes.leader(TOPIC, 0);
@@ -53,13 +70,19 @@ class InspectionClusterIT {
             long onFollower = SegmentDamage.flipByte(nodes.node(follower), TOPIC + "-0", 7);
             long onLeader = SegmentDamage.flipByte(nodes.node(leader), TOPIC + "-0", 30);
             assertThat(fails(leader, "--verify --rate 400K"))
-                    .contains("partition 0 on broker " + follower + " first differs at offset " + onFollower + ": ",
-                            "partition 0 on broker " + leader + " first differs at offset " + onLeader + ": ", "2 differences found.");
+                    .contains(
+                            "partition 0 on broker " + follower + " first differs at offset " + onFollower + ": ",
+                            "partition 0 on broker " + leader + " first differs at offset " + onLeader + ": ",
+                            "2 differences found.");
 
             nodes.node(follower).sigterm();
             Eventually.succeeds(KagamiCluster.SOON, () -> assertThat(fails(leader, "--verify --partitions 1"))
-                    .contains("partition 1 on broker " + follower + " from offset 0: the broker is not running", "The verification is incomplete."));
-            Eventually.succeeds(KagamiCluster.SOON, () -> assertThat(run(leader, "--check").ok().out()).contains("under-replicated"));
+                    .contains(
+                            "partition 1 on broker " + follower + " from offset 0: the broker is not running",
+                            "The verification is incomplete."));
+            Eventually.succeeds(
+                    KagamiCluster.SOON,
+                    () -> assertThat(run(leader, "--check").ok().out()).contains("under-replicated"));
         }
     }
 }

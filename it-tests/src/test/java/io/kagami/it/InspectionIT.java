@@ -1,20 +1,21 @@
 package io.kagami.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
-import java.util.stream.Stream;
-import org.apache.kafka.clients.producer.ProducerRecord;
+
 import io.kagami.protocol.PrivateApi;
-import java.util.Map;
-import java.util.List;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import java.io.IOException;
-import org.junit.jupiter.api.extension.ExtendWith;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.AutoClose;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** {@code kagami mirrors --plan}, {@code --verify} and {@code --check} on one node, with its default intervals. */
 @ExtendWith(Sources.class)
@@ -68,18 +69,26 @@ class InspectionIT {
 
         kagami.createMirror("plan", source);
         try (Operator operator = new Operator(kagami)) {
-            assertThat(operator.refused(PrivateApi.START_MIRROR_TOPICS, "plan", "plan-c.d", "dry-run")).contains("collides");
-            assertThat(operator.refused(PrivateApi.START_MIRROR_TOPICS, "plan", "plan-c.d")).contains("collides");
+            assertThat(operator.refused(PrivateApi.START_MIRROR_TOPICS, "plan", "plan-c.d", "dry-run"))
+                    .contains("collides");
+            assertThat(operator.refused(PrivateApi.START_MIRROR_TOPICS, "plan", "plan-c.d"))
+                    .contains("collides");
         }
     }
 
     @Test
     void verifyLocatesAFlippedByteAndAMissingBatch() throws IOException {
         mirror("damaged");
-        assertThat(run("--verify --mirror damaged").ok().out()).containsPattern("damaged +2 +100 +[\\d,]+ +yes").contains("No differences.");
+        assertThat(run("--verify --mirror damaged").ok().out())
+                .containsPattern("damaged +2 +100 +[\\d,]+ +yes")
+                .contains("No differences.");
 
         long flipped = SegmentDamage.flipByte(kagami, "damaged-0", 3);
-        assertThat(fails("--verify --mirror damaged")).contains("partition 0 on broker 1 first differs at offset " + flipped + ": ", "fails its checksum", "1 difference found.");
+        assertThat(fails("--verify --mirror damaged"))
+                .contains(
+                        "partition 0 on broker 1 first differs at offset " + flipped + ": ",
+                        "fails its checksum",
+                        "1 difference found.");
         run("--verify --mirror damaged --to-offset " + flipped).ok();
         SegmentDamage.flipByte(kagami, "damaged-0", 3);
 
@@ -87,7 +96,9 @@ class InspectionIT {
         long missing = SegmentDamage.removeBatch(kagami, "damaged-1", 6);
         kagami.start();
         Eventually.succeeds(SOON, () -> assertThat(fails("--verify --mirror damaged"))
-                .contains("partition 1 on broker 1 first differs at offset " + missing + ": the replica lacks", "1 difference found."));
+                .contains(
+                        "partition 1 on broker 1 first differs at offset " + missing + ": the replica lacks",
+                        "1 difference found."));
     }
 
     @Test
@@ -107,7 +118,8 @@ class InspectionIT {
             }
         });
         try {
-            Eventually.within(SOON).until(() -> run("--verify --mirror " + topic).ok().out().contains("compacted differently"));
+            Eventually.within(SOON)
+                    .until(() -> run("--verify --mirror " + topic).ok().out().contains("compacted differently"));
         } finally {
             done.set(true);
             writing.join();
@@ -117,15 +129,20 @@ class InspectionIT {
     @Test
     void checkSaysWhyAMirrorIsNotReadyAndVerifyStopsAtTheFailover() {
         mirror("checked");
-        Eventually.succeeds(SOON, () -> assertThat(run("--check --mirror checked --max-lag 0").ok().out()).contains("is ready for failover: 1 topic, 2 partitions"));
+        Eventually.succeeds(SOON, () -> assertThat(
+                        run("--check --mirror checked --max-lag 0").ok().out())
+                .contains("is ready for failover: 1 topic, 2 partitions"));
 
         try (Operator operator = new Operator(kagami)) {
             operator.done(PrivateApi.PAUSE_MIRROR_TOPICS, "checked", "checked");
             Fill.batches(source, "checked", 2, 1);
-            assertThat(fails("--check --mirror checked --max-lag 3600")).contains("NOT ready", "STATE: checked-0, checked-1: PAUS");
+            assertThat(fails("--check --mirror checked --max-lag 3600"))
+                    .contains("NOT ready", "STATE: checked-0, checked-1: PAUS");
             operator.done(PrivateApi.STOP_MIRROR_TOPICS, "checked", "checked");
         }
         Fill.batches(kagami.bootstrap(), "checked", 2, 2);
-        assertThat(run("--verify --mirror checked").ok().out()).containsPattern("checked +2 +100 ").contains("10 source offsets were not mirrored", "failed over");
+        assertThat(run("--verify --mirror checked").ok().out())
+                .containsPattern("checked +2 +100 ")
+                .contains("10 source offsets were not mirrored", "failed over");
     }
 }

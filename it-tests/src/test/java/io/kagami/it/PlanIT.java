@@ -1,15 +1,16 @@
 package io.kagami.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
-import java.util.stream.Stream;
-import java.nio.file.Path;
-import java.util.Map;
-import java.util.List;
-import java.time.Duration;
+
 import io.kagami.it.security.Canary;
-import org.junit.jupiter.api.AutoClose;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
 
 /** {@code kagami mirrors --plan} finds the faults that are planted in a real source. */
 @FullTier
@@ -31,28 +32,42 @@ class PlanIT {
             source.scramListener("SASL_SSL");
             source.start();
             Stream.of("healthy", "clash").forEach(topic -> source.topicFor("mirror", topic));
-            Stream.of("unreadable", "hidden", "no-configs").forEach(topic -> Fill.create(source.plaintext(), topic, 1, Map.of()));
+            Stream.of("unreadable", "hidden", "no-configs")
+                    .forEach(topic -> Fill.create(source.plaintext(), topic, 1, Map.of()));
             source.grant("mirror", "unreadable", AclOperation.DESCRIBE_CONFIGS);
             source.grant("mirror", "unreadable", AclOperation.DESCRIBE);
             source.grant("mirror", "no-configs", AclOperation.READ);
             Fill.create(kagami.bootstrap(), "clash", 1, Map.of());
-            Path config = source.scramClient("SASL_SSL", "mirror").with("groups.include", "").write(source.dir());
+            Path config = source.scramClient("SASL_SSL", "mirror")
+                    .with("groups.include", "")
+                    .write(source.dir());
             String plan = "--plan --mirror prod --mirror-config " + config + " --topics ";
 
             assertThat(fails(plan + "all,hidden,nothing.*"))
-                    .contains("MISSING_ACL: topic unreadable: allow the mirror's principal READ", "MISSING_ACL: topic hidden: ", "NAME_CLASH: topic clash: ",
-                            "NO_MATCH: topic nothing.*: ", "MISSING_ACL: topic no-configs: its configs would not be synced", "the size of the source topics is unknown", "4 problems")
+                    .contains(
+                            "MISSING_ACL: topic unreadable: allow the mirror's principal READ",
+                            "MISSING_ACL: topic hidden: ",
+                            "NAME_CLASH: topic clash: ",
+                            "NO_MATCH: topic nothing.*: ",
+                            "MISSING_ACL: topic no-configs: its configs would not be synced",
+                            "the size of the source topics is unknown",
+                            "4 problems")
                     .containsPattern("healthy +CREATE");
 
             TestAcls.create(source.admin(), "ALLOW mirror DESCRIBE CLUSTER kafka-cluster");
             source.awaitMetadata();
-            assertThat(kagami.mirrors((plan + "healthy").split(" ")).ok().out()).contains("No problems found.").doesNotContain("Warnings", "Not checked");
+            assertThat(kagami.mirrors((plan + "healthy").split(" ")).ok().out())
+                    .contains("No problems found.")
+                    .doesNotContain("Warnings", "Not checked");
 
-            kagami.mirrors("--create", "--mirror", "prod", "--mirror-config", config.toString()).ok();
+            kagami.mirrors("--create", "--mirror", "prod", "--mirror-config", config.toString())
+                    .ok();
             assertThat(fails("--plan --mirror prod --topics unreadable")).contains("READ on the topic");
             kagami.startTopics("prod", "healthy");
             Eventually.mirrored(SOON, source.plaintext(), kagami.bootstrap(), List.of("healthy"));
-            assertThat(fails("--verify --mirror prod")).containsPattern("healthy +1 +1 +\\d+ +yes").contains("ACLS: the source has ACLs, but the destination has no authorizer");
+            assertThat(fails("--verify --mirror prod"))
+                    .containsPattern("healthy +1 +1 +\\d+ +yes")
+                    .contains("ACLS: the source has ACLs, but the destination has no authorizer");
             assertThat(Canary.findIn(kagami.log())).isEmpty();
         }
     }
@@ -60,11 +75,15 @@ class PlanIT {
     @Test
     void itConnectsToEveryAdvertisedBroker() {
         String unreachable = "127.0.0.1:" + Ports.free();
-        SourceKafka.Spec spec = new SourceKafka.Spec(Sources.NEWEST, 2, Map.of("node2:advertised.listeners", "PLAINTEXT://" + unreachable), "256m");
+        SourceKafka.Spec spec = new SourceKafka.Spec(
+                Sources.NEWEST, 2, Map.of("node2:advertised.listeners", "PLAINTEXT://" + unreachable), "256m");
         try (SourceKafka source = SourceKafka.start("plan-advertised", spec)) {
             String first = source.bootstrap().split(",")[0];
-            assertThat(fails("--plan --mirror prod --source " + first)).contains("UNREACHABLE_BROKER: source broker 2 ", unreachable).doesNotContain("source broker 1 ");
+            assertThat(fails("--plan --mirror prod --source " + first))
+                    .contains("UNREACHABLE_BROKER: source broker 2 ", unreachable)
+                    .doesNotContain("source broker 1 ");
         }
-        assertThat(fails("--plan --mirror prod --source " + unreachable)).contains("SOURCE: the source at " + unreachable + " cannot be used");
+        assertThat(fails("--plan --mirror prod --source " + unreachable))
+                .contains("SOURCE: the source at " + unreachable + " cannot be used");
     }
 }

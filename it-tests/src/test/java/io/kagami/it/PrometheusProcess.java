@@ -33,7 +33,7 @@ final class PrometheusProcess implements AutoCloseable {
                 .replace("/etc/prometheus/alerts.yml", rules.toString())
                 .replace("_interval: 10s", "_interval: 2s");
         for (int i = 0; i < targets.size(); i++) {
-            config = config.replace("kagami" + (i + 1) + ":9404", targets.get(i));
+            config = config.replace("kagami" + (i + 1) + ":9464", targets.get(i));
         }
         assertThat(config).contains(targets).contains(rules.toString());
         process = new ProcessBuilder(

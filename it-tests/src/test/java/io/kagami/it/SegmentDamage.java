@@ -1,13 +1,13 @@
 package io.kagami.it;
 
-import java.nio.file.StandardOpenOption;
-import java.nio.file.Path;
-import java.io.OutputStream;
-import java.util.List;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.channels.FileChannel;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
 
 /** Damages the first segment of a partition's log on disk. */
 final class SegmentDamage {

@@ -1,11 +1,11 @@
 package io.kagami.protocol;
 
-import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
-import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.codec.FrameDecoder;
 import io.kagami.protocol.codec.MalformedFrame;
 import io.kagami.protocol.codec.PartWritable;
@@ -126,12 +126,14 @@ class PrivateMessagesTest {
     }
 
     @Test
- void aPrintedPlanHasNoConfigValues() {
- MirrorTopicsRequest start = new MirrorTopicsRequest("m", List.of(), List.of(), List.of());
- assertThat(new PlanClusterMirrorRequest(start, Map.of("ssl.key.password", "hunter2")).toString()).contains("ssl.key.password").doesNotContain("hunter2");
- }
+    void aPrintedPlanHasNoConfigValues() {
+        MirrorTopicsRequest start = new MirrorTopicsRequest("m", List.of(), List.of(), List.of());
+        assertThat(new PlanClusterMirrorRequest(start, Map.of("ssl.key.password", "hunter2")).toString())
+                .contains("ssl.key.password")
+                .doesNotContain("hunter2");
+    }
 
- private Object sample(Type type) throws ReflectiveOperationException {
+    private Object sample(Type type) throws ReflectiveOperationException {
         if (type == ByteBuffer.class) {
             byte[] bytes = new byte[random.nextInt(300)];
             random.nextBytes(bytes);
@@ -171,9 +173,9 @@ class PrivateMessagesTest {
             return random.nextLong();
         }
         if (type instanceof Class<?> plain && plain.isEnum()) {
- return plain.getEnumConstants()[random.nextInt(plain.getEnumConstants().length)];
- }
- RecordComponent[] components = ((Class<?>) type).getRecordComponents();
+            return plain.getEnumConstants()[random.nextInt(plain.getEnumConstants().length)];
+        }
+        RecordComponent[] components = ((Class<?>) type).getRecordComponents();
         Object[] values = new Object[components.length];
         Class<?>[] types = new Class<?>[components.length];
         for (int i = 0; i < components.length; i++) {

@@ -50,7 +50,10 @@ public final class VerifyReport {
                 "LOG_START",
                 PartitionProgress::offsetsBeforeStart,
                 "source offsets are below the destination's log start offset");
-        note("LOG_START", PartitionProgress::deletedOffsets, "offsets were already deleted on the source or on a replica");
+        note(
+                "LOG_START",
+                PartitionProgress::deletedOffsets,
+                "offsets were already deleted on the source or on a replica");
         note(
                 "COMPACTION",
                 PartitionProgress::compactedBatches,

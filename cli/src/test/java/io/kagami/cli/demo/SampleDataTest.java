@@ -1,23 +1,22 @@
 package io.kagami.cli.demo;
 
-import org.apache.kafka.common.TopicPartition;
-import io.kagami.protocol.client.ClusterMetadata;
-import java.nio.ByteBuffer;
-import io.kagami.cli.wire.Offsets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.ShellOutput;
-
+import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
+import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.NettyClusterClient;
 import io.netty.channel.EventLoopGroup;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -51,29 +50,30 @@ class SampleDataTest {
     @Test
     void itHasGapsOfCompactionAMovedStartAndAnEmptyTopic() {
         ClusterMetadata metadata = wire.metadata(SampleData.topics());
- Map<TopicPartition, Long> ends = new Offsets(wire).ends(metadata);
- assertThat(ends).hasSize(17);
- assertThat(new Offsets(wire).starts(metadata)).containsEntry(new TopicPartition("audit", 0), 120L);
- ends.forEach((partition, end) -> {
- switch (partition.topic()) {
- case "customers" -> assertThat(records(partition)).isLessThan(end);
- case "returns" -> assertThat(end).isZero();
- // 16 transactions of 150 records in each partition, and a marker for each
- case "payments" -> assertThat(end).isEqualTo(16 * 151);
- default -> assertThat(end).isPositive();
- } });
- }
+        Map<TopicPartition, Long> ends = new Offsets(wire).ends(metadata);
+        assertThat(ends).hasSize(17);
+        assertThat(new Offsets(wire).starts(metadata)).containsEntry(new TopicPartition("audit", 0), 120L);
+        ends.forEach((partition, end) -> {
+            switch (partition.topic()) {
+                case "customers" -> assertThat(records(partition)).isLessThan(end);
+                case "returns" -> assertThat(end).isZero();
+                // 16 transactions of 150 records in each partition, and a marker for each
+                case "payments" -> assertThat(end).isEqualTo(16 * 151);
+                default -> assertThat(end).isPositive();
+            }
+        });
+    }
 
- private static long records(TopicPartition partition) {
- RawLog log = new RawLog(wire, 1, partition.topic(), partition.partition(), 0);
- long records = 0;
- for (ByteBuffer batch = log.next(); batch != null; batch = log.next()) {
- records += RawLog.records(batch);
- }
- return records;
- }
+    private static long records(TopicPartition partition) {
+        RawLog log = new RawLog(wire, 1, partition.topic(), partition.partition(), 0);
+        long records = 0;
+        for (ByteBuffer batch = log.next(); batch != null; batch = log.next()) {
+            records += RawLog.records(batch);
+        }
+        return records;
+    }
 
- @Test
+    @Test
     void topicsAreListedAndDescribed() {
         ShellOutput shell = new ShellOutput();
         assertThat(shell.run("topics", "--topic", "returns,audit", "--bootstrap-server", kafka.bootstrap()))

@@ -1,13 +1,14 @@
 package io.kagami.cli.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import io.kagami.protocol.MirrorMessages.VerifyRange;
-import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
-import org.junit.jupiter.api.Test;
-import java.util.Set;
-import io.kagami.protocol.MirrorMessages.ReplicaFinding;
+
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.ReplicaFinding;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
+import io.kagami.protocol.MirrorMessages.VerifyRange;
 import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
 
 class VerifyReportTest {
     private static final VerifyScope ALL = VerifyScope.all("m");
@@ -16,8 +17,10 @@ class VerifyReportTest {
         return new PartitionProgress(new VerifyRange("t", 0, start, end, 0, sourceEnd, 1000), scope);
     }
 
-    private static VerifyMirrorRecordsResponse compared(long first, long next, int equalReplicas, ReplicaFinding... findings) {
-        return new VerifyMirrorRecordsResponse((short) 0, null, first, next, 10, 0, 0, equalReplicas, List.of(findings));
+    private static VerifyMirrorRecordsResponse compared(
+            long first, long next, int equalReplicas, ReplicaFinding... findings) {
+        return new VerifyMirrorRecordsResponse(
+                (short) 0, null, first, next, 10, 0, 0, equalReplicas, List.of(findings));
     }
 
     private static VerifyReport report(VerifyScope scope, PartitionProgress partition) {
@@ -32,10 +35,12 @@ class VerifyReportTest {
         assertThat(partition.isDone()).isTrue();
         assertThat(partition.comparedOffsets()).isEqualTo(75);
         assertThat(report(ALL, partition).isEqual()).isTrue();
-        assertThat(report(ALL, partition).findings()).extracting(MirrorFinding::text).satisfiesExactly(
-                text -> assertThat(text).startsWith("t-0: 30 source offsets were not mirrored"),
-                text -> assertThat(text).startsWith("t-0: 10 source offsets are below"),
-                text -> assertThat(text).startsWith("t-0: 15 offsets were already deleted"));
+        assertThat(report(ALL, partition).findings())
+                .extracting(MirrorFinding::text)
+                .satisfiesExactly(
+                        text -> assertThat(text).startsWith("t-0: 30 source offsets were not mirrored"),
+                        text -> assertThat(text).startsWith("t-0: 10 source offsets are below"),
+                        text -> assertThat(text).startsWith("t-0: 15 offsets were already deleted"));
     }
 
     @Test
@@ -54,7 +59,8 @@ class VerifyReportTest {
         PartitionProgress partition = partition(ALL, 0, 100, 90);
 
         assertThat(partition.request(1).toOffset()).isEqualTo(90);
-        assertThat(report(ALL, partition).findings()).singleElement().satisfies(finding -> assertThat(finding.text()).startsWith("partition 0 first differs at offset 90"));
+        assertThat(report(ALL, partition).findings()).singleElement().satisfies(finding -> assertThat(finding.text())
+                .startsWith("partition 0 first differs at offset 90"));
     }
 
     @Test

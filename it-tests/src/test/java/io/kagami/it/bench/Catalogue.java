@@ -23,7 +23,7 @@ final class Catalogue {
         rows.add(new CatchUpRow("none", 6, CatchUpRow.Variant.TINY_BATCHES));
         rows.addAll(LinkRow.all());
         rows.add(new VerifyRow());
- rows.add(new KillRow());
+        rows.add(new KillRow());
         rows.add(new LagRow(PACED_RATE));
         rows.add(new LagRow(FAST_RATE));
         rows.add(new ScaleRow(1_000, false));

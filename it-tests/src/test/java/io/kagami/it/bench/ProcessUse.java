@@ -33,15 +33,16 @@ final class ProcessUse {
     }
 
     /** As {@link #peakMiB}, or 0 if the process has ended. */
- static double peakMiBIfRunning(long pid) {
- try {
- String status = read(pid, "status");
- return status.contains("VmHWM:") ? statusMiB(status, "VmHWM:") : 0;
- } catch (UncheckedIOException ended) {
- return 0;
- } }
+    static double peakMiBIfRunning(long pid) {
+        try {
+            String status = read(pid, "status");
+            return status.contains("VmHWM:") ? statusMiB(status, "VmHWM:") : 0;
+        } catch (UncheckedIOException ended) {
+            return 0;
+        }
+    }
 
- /** Memory resident now, MiB; pages of mapped files count. */
+    /** Memory resident now, MiB; pages of mapped files count. */
     static double residentMiB(long pid) {
         return statusMiB(read(pid, "status"), "VmRSS:");
     }

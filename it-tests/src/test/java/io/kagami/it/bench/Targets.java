@@ -102,7 +102,9 @@ final class Targets {
                 NONE_1,
                 ZSTD_6,
                 SASL_SSL,
-                TINY, VerifyRow.NAME, PRODUCE_16,
+                TINY,
+                VerifyRow.NAME,
+                PRODUCE_16,
                 PRODUCE_128,
                 CONSUME,
                 RAW,
@@ -262,7 +264,7 @@ final class Targets {
     }
 
     private static void sizes(List<Target> all) {
- all.add(plain("verify against catch-up", Side.AT_LEAST, 0.5, 1, "x", VerifyRow.NAME, VerifyRow.SPEED));
+        all.add(plain("verify against catch-up", Side.AT_LEAST, 0.5, 1, "x", VerifyRow.NAME, VerifyRow.SPEED));
         all.add(plain("connections open in 256 MiB", Side.AT_LEAST, 2500, 2500, "", CONNECTIONS, "open"));
         all.add(plain("start of an empty broker", Side.AT_MOST, 1.5, 0.8, " s", START, "serving after s"));
         all.add(plain("RSS of an idle broker", Side.AT_MOST, 250, 150, " MiB", START, "idle RSS MiB"));

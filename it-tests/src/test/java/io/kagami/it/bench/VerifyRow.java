@@ -1,14 +1,14 @@
 package io.kagami.it.bench;
 
-import java.util.concurrent.TimeUnit;
-import java.nio.file.Path;
-import java.util.Map;
-import java.util.List;
-import java.util.LinkedHashMap;
+import io.kagami.it.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
-import io.kagami.it.Checkout;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /** How fast {@code kagami mirrors --verify} compares a topic, against the catch-up that has just copied it. The time includes the start of the CLI. */
 record VerifyRow() implements Row {
@@ -41,9 +41,15 @@ record VerifyRow() implements Row {
             server.awaitClassDataArchive();
             long asked = System.nanoTime();
             server.mirror(lab.sourceClient(false), topic);
-            Map<String, Double> copy = Copying.measure(() -> Directories.logBytes(server.data(), topic, PARTITIONS),
-                    new Copying.Whole(bytes, lab.options().records(), lab.options().recordBytes(), bytes),
-                    asked, List.of(server.pid()), lab.source().process(1).pid(), PATIENCE, PATIENCE);
+            Map<String, Double> copy = Copying.measure(
+                    () -> Directories.logBytes(server.data(), topic, PARTITIONS),
+                    new Copying.Whole(
+                            bytes, lab.options().records(), lab.options().recordBytes(), bytes),
+                    asked,
+                    List.of(server.pid()),
+                    lab.source().process(1).pid(),
+                    PATIENCE,
+                    PATIENCE);
             Machine.settle();
             long began = System.nanoTime();
             double cliMiB = verify(server, lab.dir("kagami").resolve("verify.log"));
@@ -61,8 +67,17 @@ record VerifyRow() implements Row {
 
     /** Returns the peak memory of the CLI. */
     private static double verify(KagamiServer server, Path log) throws IOException, InterruptedException {
-        Process cli = new ProcessBuilder(Checkout.distribution().resolve("bin/kagami").toString(), "mirrors", "--verify", "--mirror", "bench", "--bootstrap-server", server.bootstrap())
-                .redirectErrorStream(true).redirectOutput(log.toFile()).start();
+        Process cli = new ProcessBuilder(
+                        Checkout.distribution().resolve("bin/kagami").toString(),
+                        "mirrors",
+                        "--verify",
+                        "--mirror",
+                        "bench",
+                        "--bootstrap-server",
+                        server.bootstrap())
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
         double peakMiB = 0;
         try {
             long deadline = System.nanoTime() + PATIENCE.toNanos();

@@ -28,7 +28,7 @@ import java.util.Map;
 final class ReadinessCheck {
     private static final long POLL_MARGIN_MS = 1_000;
 
- private final MirrorContext mirror;
+    private final MirrorContext mirror;
     private final SourceCluster source;
     private final Syncs syncs;
     private final TopicSelection selection;
@@ -93,7 +93,13 @@ final class ReadinessCheck {
                 PartitionStatus part = reported.getOrDefault(
                         new At(id.topic(), id.partition()), PartitionStatus.unknown(id, "no leader has loaded it"));
                 long lag = part.fetch().lag();
-                long lagMs = FailoverLag.lagMs(lag, lag == 0 ? part.fetch().sourceEnd().measuredAtMs() : part.fetch().caughtUpAtMs(), mirror.executor().nowMs(), 2L * mirror.config().fetch().waitMs() + POLL_MARGIN_MS);
+                long lagMs = FailoverLag.lagMs(
+                        lag,
+                        lag == 0
+                                ? part.fetch().sourceEnd().measuredAtMs()
+                                : part.fetch().caughtUpAtMs(),
+                        mirror.executor().nowMs(),
+                        2L * mirror.config().fetch().waitMs() + POLL_MARGIN_MS);
                 lagsMs.accept(lagMs);
                 if (part.reportedPhase() != Phase.MIRRORING) {
                     String state = part.stateName()

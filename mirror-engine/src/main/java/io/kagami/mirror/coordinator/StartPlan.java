@@ -201,9 +201,9 @@ public final class StartPlan {
             refused(result);
         } else if (local.isPresent() && !active) {
             add(Severity.WARNING, "EXISTING_TOPIC", name, result.errorMessage());
- } else if (local.isEmpty() && !mirror.config().startPosition().isEarliest()) {
- add(Severity.WARNING, "START_POSITION", name, result.errorMessage());
- }
+        } else if (local.isEmpty() && !mirror.config().startPosition().isEarliest()) {
+            add(Severity.WARNING, "START_POSITION", name, result.errorMessage());
+        }
     }
 
     private void refused(TopicResult result) {

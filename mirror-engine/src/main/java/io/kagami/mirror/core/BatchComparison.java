@@ -31,7 +31,7 @@ public final class BatchComparison {
     private int replicaAt;
     private long bytes;
     private int compactedBatches;
- private long firstCompacted = Long.MAX_VALUE;
+    private long firstCompacted = Long.MAX_VALUE;
 
     /**
      * Whole batches from one read of a log.
@@ -87,9 +87,14 @@ public final class BatchComparison {
     public static Result compare(Chunk source, Chunk replica, long from, long to, boolean compacted) {
         BatchComparison comparison = new BatchComparison(source.batches(), replica.batches(), compacted);
         Difference difference = comparison.run(from, Math.min(to, replica.nextOffset()));
-        // A fault beyond the range is reported too: it may be a damaged base offset that has made a batch of the range look compacted.
- if (difference == null && replica.fault() != null && (replica.nextOffset() < to || comparison.compactedBatches > 0)) {
- difference = new Difference(Math.min(comparison.firstCompacted, replica.nextOffset()), "the replica's log is damaged: " + replica.fault());
+        // A fault beyond the range is reported too: it may be a damaged base offset that has made a batch of the range
+        // look compacted.
+        if (difference == null
+                && replica.fault() != null
+                && (replica.nextOffset() < to || comparison.compactedBatches > 0)) {
+            difference = new Difference(
+                    Math.min(comparison.firstCompacted, replica.nextOffset()),
+                    "the replica's log is damaged: " + replica.fault());
         }
         return new Result(comparison.bytes, comparison.compactedBatches, Optional.ofNullable(difference));
     }
@@ -158,11 +163,14 @@ public final class BatchComparison {
             return records;
         }
         // Compaction keeps a batch's leader epoch, which no checksum covers.
- if (!compacted || BatchHeader.leaderEpoch(source, sourceAt) != BatchHeader.leaderEpoch(replica, replicaAt)) { return new Difference(base, "the batches differ from byte " + batch(source, sourceAt).mismatch(batch(replica, replicaAt))
+        if (!compacted || BatchHeader.leaderEpoch(source, sourceAt) != BatchHeader.leaderEpoch(replica, replicaAt)) {
+            return new Difference(
+                    base,
+                    "the batches differ from byte " + batch(source, sourceAt).mismatch(batch(replica, replicaAt))
                             + " on");
         }
         onCompacted(base);
- int order = Long.compare(BatchHeader.lastOffset(source, sourceAt), BatchHeader.lastOffset(replica, replicaAt));
+        int order = Long.compare(BatchHeader.lastOffset(source, sourceAt), BatchHeader.lastOffset(replica, replicaAt));
         if (order <= 0) {
             nextOnSource();
         }
@@ -198,7 +206,7 @@ public final class BatchComparison {
                     "the replica lacks the source's " + name(source, sourceAt));
         }
         onCompacted(BatchHeader.baseOffset(source, sourceAt));
- nextOnSource();
+        nextOnSource();
         return null;
     }
 
@@ -211,16 +219,16 @@ public final class BatchComparison {
             return new Difference(base, "the source lacks the replica's " + name(replica, replicaAt));
         }
         onCompacted(base);
- nextOnReplica();
+        nextOnReplica();
         return null;
     }
 
     private void onCompacted(long offset) {
- compactedBatches++;
- firstCompacted = Math.min(firstCompacted, offset);
- }
+        compactedBatches++;
+        firstCompacted = Math.min(firstCompacted, offset);
+    }
 
- private Difference corrupt(long offset) {
+    private Difference corrupt(long offset) {
         return new Difference(
                 offset, "the replica's " + name(replica, replicaAt) + " is corrupt: it fails its checksum");
     }

@@ -11,10 +11,15 @@ public final class FailoverLag {
      *
      * @param lag in records, or -1 if the source's end offset is not current
      * @param caughtUpAtMs when the destination last had every record, or -1
- * @param pollMs how old the measurement of an idle partition normally gets; an older one may hide records of a source that hangs
- */ public static long lagMs(long lag, long caughtUpAtMs, long nowMs, long pollMs) {
- if (lag < 0) { return -1; }
- if (lag == 0 && nowMs - caughtUpAtMs <= pollMs) { return 0; }
+     * @param pollMs how old the measurement of an idle partition normally gets; an older one may hide records of a source that hangs
+     */
+    public static long lagMs(long lag, long caughtUpAtMs, long nowMs, long pollMs) {
+        if (lag < 0) {
+            return -1;
+        }
+        if (lag == 0 && nowMs - caughtUpAtMs <= pollMs) {
+            return 0;
+        }
         return caughtUpAtMs < 0 ? -1 : Math.max(1, nowMs - caughtUpAtMs);
     }
 

@@ -1,20 +1,21 @@
 package io.kagami.mirror.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.apache.kafka.common.record.TimestampType;
-import org.junit.jupiter.api.Test;
-import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.Optional;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.apache.kafka.common.compress.Compression;
-import java.nio.ByteBuffer;
+
 import io.kagami.mirror.core.BatchComparison.Chunk;
-import io.kagami.mirror.core.BatchComparison.Result;
 import io.kagami.mirror.core.BatchComparison.Difference;
+import io.kagami.mirror.core.BatchComparison.Result;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BatchComparisonTest {
     /** Batches are separated by "|" and list their offsets; a "'" after an offset gives its record another value. */
@@ -22,7 +23,8 @@ class BatchComparisonTest {
         ByteBuffer log = ByteBuffer.allocate(4096);
         for (String batch : batches.isEmpty() ? new String[0] : batches.split("\\|")) {
             String[] records = batch.split(" ");
-            MemoryRecordsBuilder builder = MemoryRecords.builder(ByteBuffer.allocate(512), Compression.NONE, TimestampType.CREATE_TIME, offset(records[0]));
+            MemoryRecordsBuilder builder = MemoryRecords.builder(
+                    ByteBuffer.allocate(512), Compression.NONE, TimestampType.CREATE_TIME, offset(records[0]));
             for (String record : records) {
                 builder.appendWithOffset(offset(record), 1, null, record.getBytes(StandardCharsets.UTF_8));
             }
@@ -40,7 +42,11 @@ class BatchComparisonTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = ';', quoteCharacter = '"', textBlock = """
+    @CsvSource(
+            delimiter = ';',
+            quoteCharacter = '"',
+            textBlock =
+                    """
             # source     ; replica      ; from ; to ; compacted ; offset ; text                           ; compacted batches
             0 1|2 3|4    ; 0 1|2 3|4    ; 0    ; 5  ; false     ;        ;                                ; 0
             0 1|2 3|4    ; 0 1|2 3'|4'  ; 0    ; 5  ; false     ; 3      ; the record differs             ; 0
@@ -54,11 +60,20 @@ class BatchComparisonTest {
             0 2|5        ; 1 2|3 4|5    ; 0    ; 6  ; true      ;        ;                                ; 2
             1|3|4        ; 0 1|2 3'|4   ; 0    ; 5  ; true      ; 3      ; the record differs             ; 1
             """)
-    void theFirstDifference(String source, String replica, long from, long to, boolean compacted, Long offset, String text, int compactedBatches) {
+    void theFirstDifference(
+            String source,
+            String replica,
+            long from,
+            long to,
+            boolean compacted,
+            Long offset,
+            String text,
+            int compactedBatches) {
         Result result = compare(log(source), log(replica), from, to, compacted);
 
         assertThat(result.difference().map(Difference::offset)).isEqualTo(Optional.ofNullable(offset));
-        result.difference().ifPresent(difference -> assertThat(difference.text()).startsWith(text));
+        result.difference()
+                .ifPresent(difference -> assertThat(difference.text()).startsWith(text));
         assertThat(result.compactedBatches()).isEqualTo(compactedBatches);
     }
 
@@ -75,9 +90,12 @@ class BatchComparisonTest {
                 long to = Math.min(16, damaged.limit());
                 Result result = BatchComparison.compare(Chunk.of(source, 10, 16), damaged, 10, to, compacted);
                 // A length that reaches beyond the chunk makes the batch the first of the next one.
-                Optional<Difference> found = result.difference().or(() ->
-                        compare(source.slice(size, 2 * size), replica.slice(size, 2 * size), to, 16, compacted).difference());
-                assertThat(found.map(Difference::offset)).as("bit %d of byte %d", bit, at - size).hasValueSatisfying(offset -> assertThat(offset).isBetween(12L, compacted ? 14L : 13L));
+                Optional<Difference> found = result.difference().or(() -> compare(
+                                source.slice(size, 2 * size), replica.slice(size, 2 * size), to, 16, compacted)
+                        .difference());
+                assertThat(found.map(Difference::offset))
+                        .as("bit %d of byte %d", bit, at - size)
+                        .hasValueSatisfying(offset -> assertThat(offset).isBetween(12L, compacted ? 14L : 13L));
             }
         }
     }

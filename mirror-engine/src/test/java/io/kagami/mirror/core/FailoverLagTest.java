@@ -1,14 +1,16 @@
 package io.kagami.mirror.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.params.ParameterizedTest;
+
 import java.util.Optional;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class FailoverLagTest {
     @ParameterizedTest
     @CsvSource({
-        "0, 8000, 0, 0,", "0, 7000, 1000, 3000, above --max-lag",
+        "0, 8000, 0, 0,",
+        "0, 7000, 1000, 3000, above --max-lag",
         "5, 9000, 1000, 1000,",
         "5, 8999, 1000, 1001, above --max-lag",
         "5, 10000, 0, 1, above --max-lag",

@@ -175,7 +175,9 @@ public final class RecordVerifier implements AutoCloseable {
                 range.to(),
                 chunks.values().stream().mapToLong(Chunk::limit).min().orElse(range.to()));
         long first = chunks.keySet().stream()
-                .mapToLong(replica -> replica.batches().startOffset()).max().orElse(range.from());
+                .mapToLong(replica -> replica.batches().startOffset())
+                .max()
+                .orElse(range.from());
         long bytes = 0;
         int compactedBatches = 0;
         for (Map.Entry<Replica, Chunk> each : chunks.entrySet()) {
