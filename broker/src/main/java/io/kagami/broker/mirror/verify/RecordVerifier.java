@@ -154,7 +154,7 @@ public final class RecordVerifier implements AutoCloseable {
     private static VerifyMirrorRecordsResponse compare(
             Chunk source, List<Replica> replicas, Range range, boolean compacted) {
         List<ReplicaFinding> findings = new ArrayList<>();
-        Map<Replica, Chunk> chunks = new IdentityHashMap<>();
+        IdentityHashMap<Replica, Chunk> chunks = new IdentityHashMap<>();
         for (Replica replica : replicas) {
             Batches read = replica.batches();
             if (replica.problem() != null) {
