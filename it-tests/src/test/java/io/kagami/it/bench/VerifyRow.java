@@ -59,6 +59,7 @@ record VerifyRow() implements Row {
             figures.put("catch-up MB/s", copy.get("log MB/s"));
             figures.put("verify MB/s", rate);
             figures.put(SPEED, rate / copy.get("log MB/s"));
+            figures.put("catch-up peak RSS MiB", copy.get("peak RSS MiB"));
             figures.put("peak RSS MiB", ProcessUse.peakMiB(server.pid()));
             figures.put("CLI peak RSS MiB", cliMiB);
             return figures;
