@@ -1,5 +1,6 @@
 package io.kagami.cli;
 
+import java.time.Duration;
 import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
@@ -18,7 +19,10 @@ import picocli.CommandLine.Option;
 
 /** {@code kagami mirrors --check}: whether a mirror is ready for a failover. */
 final class CheckAction {
-    private static final long MAX_LAG_DEFAULT_S = 30;
+    /** The server may wait for the mirror's coordinator, the source and the partition leaders. */
+ static final Duration REQUEST_TIME = Duration.ofSeconds(60);
+
+ private static final long MAX_LAG_DEFAULT_S = 30;
     private static final long MAX_LAG_LIMIT_S = 1_000_000_000;
 
     @Option(

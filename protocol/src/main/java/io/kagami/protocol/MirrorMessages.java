@@ -391,6 +391,8 @@ public final class MirrorMessages {
      * Compares the first batches of [fromOffset, toOffset) on every replica with the source's.
      *
      * @param skippedReplicas brokers that an earlier response has reported
+     * @param missing of the previous response
+     * @param keysOnly compare no replica, and only look for source records that replace the missing ones
      */
     public record VerifyMirrorRecordsRequest(
             String mirror,
@@ -399,7 +401,7 @@ public final class MirrorMessages {
             long fromOffset,
             long toOffset,
             int maxBytes,
-            List<Integer> skippedReplicas)
+            List<Integer> skippedReplicas, List<MissingRecord> missing, boolean keysOnly)
             implements Body {}
 
     /**
@@ -409,6 +411,8 @@ public final class MirrorMessages {
      * @param compactedBatches batches that compaction has changed or removed on one side
      * @param throttleMs how long the source's quota asks to wait
      * @param equalReplicas replicas that have no difference so far
+     * @param sourceEndOffset the source's high watermark at this fetch, or -1
+     * @param missing what no source record below {@code nextOffset} has replaced
      */
     public record VerifyMirrorRecordsResponse(
             short errorCode,
@@ -418,15 +422,17 @@ public final class MirrorMessages {
             long bytes,
             int compactedBatches,
             int throttleMs,
-            int equalReplicas,
-            List<ReplicaFinding> findings)
+            int equalReplicas, List<ReplicaFinding> findings, long sourceEndOffset, List<MissingRecord> missing)
             implements Body {
         public static VerifyMirrorRecordsResponse failed(short errorCode, String errorMessage) {
-            return new VerifyMirrorRecordsResponse(errorCode, errorMessage, -1, -1, 0, 0, 0, 0, List.of());
+            return new VerifyMirrorRecordsResponse(errorCode, errorMessage, -1, -1, 0, 0, 0, 0, List.of(), -1, List.of());
         }
     }
 
-    /** @param differs false if the replica could not be compared from this offset on */
+    /** A source record of a compacted topic that a replica lacks. Compaction explains that only if a later record has the same key. */
+ public record MissingRecord(int broker, long offset, int keyHash) {}
+
+ /** @param differs false if the replica could not be compared from this offset on */
     public record ReplicaFinding(int broker, boolean differs, long offset, String text) {}
 
     /** Number of entries of one kind in the loss ledger. */

@@ -166,7 +166,7 @@ class PrivateMessagesTest {
         if (type == short.class) {
             return (short) random.nextInt();
         }
-        if (type == int.class) {
+        if (type == int.class || type == Integer.class) {
             return random.nextInt();
         }
         if (type == long.class) {

@@ -1,5 +1,6 @@
 package io.kagami.broker.status;
 
+import io.kagami.mirror.core.Stall;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
@@ -84,7 +85,11 @@ record MirrorStatus(
     }
 
     private static Label source(String status) {
-        if (status.startsWith(CONNECTED)) {
+        // A connection stays open while the source hangs.
+ if (status.startsWith(CONNECTED) && status.contains(Stall.SOURCE_UNREACHABLE.text())) {
+ return new Label("Not responding", Severity.ERROR);
+ }
+ if (status.startsWith(CONNECTED)) {
             return new Label("Connected", Severity.OK);
         }
         return status.startsWith(CONNECTING)

@@ -26,6 +26,7 @@ class MirrorStatusTest {
                 "connected | PAUSED:-1 | Needs attention | unknown | unknown",
                 "connected | MIRRORING:0 FAILED:-1 | Failed partitions | unknown | unknown",
                 "connected; no progress in t-0 | MIRRORING:3 | Needs attention | 3 | 3 s",
+                "connected; no progress in t-0: the source leader does not respond | MIRRORING:-1 | Source unavailable | unknown | unknown",
                 "connecting | MIRRORING:-1 | Needs attention | unknown | unknown",
                 "no connection to the source | MIRRORING:-1 | Source unavailable | unknown | unknown",
                 "no connection to the source | STOPPED:-1 | Stopped | – | –"

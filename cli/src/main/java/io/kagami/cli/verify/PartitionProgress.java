@@ -1,5 +1,6 @@
 package io.kagami.cli.verify;
 
+import io.kagami.protocol.MirrorMessages.MissingRecord;
 import io.kagami.protocol.MirrorMessages.ReplicaFinding;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
@@ -10,7 +11,10 @@ import java.util.List;
 
 /** How far one partition has been compared, and what was found. It does no I/O. */
 final class PartitionProgress {
-    private final VerifyRange range;
+    /** Bounds how much of the source is read beyond the range. */
+ private static final int LOOKAHEAD_CHUNKS_MAX = 64;
+
+ private final VerifyRange range;
     private final VerifyScope scope;
     private final long from;
     private final long to;
@@ -21,6 +25,9 @@ final class PartitionProgress {
     private long compactedBatches;
     private boolean anyReplicaLeft = true;
     private String failure;
+ private List<MissingRecord> missing = List.of();
+ private long sourceEnd;
+ private int lookaheadChunks;
 
     PartitionProgress(VerifyRange range, VerifyScope scope) {
         this.range = range;
@@ -39,24 +46,30 @@ final class PartitionProgress {
     }
 
     boolean isDone() {
-        return next >= to || !anyReplicaLeft || failure != null;
-    }
+        return (next >= to && (undecidedRecords() == 0 || lookaheadChunks == LOOKAHEAD_CHUNKS_MAX)) || !anyReplicaLeft || failure != null; }
+
+ /** Records that a replica lacks, and that a source record which has not been read yet may have replaced. */
+ long undecidedRecords() {
+ return next < sourceEnd ? missing.size() : 0;
+ }
 
     VerifyMirrorRecordsRequest request(int maxBytes) {
-        return new VerifyMirrorRecordsRequest(
-                scope.mirror(),
-                range.topic(),
-                range.partition(),
-                next,
-                to,
-                maxBytes,
-                replicas.stream().map(ReplicaFinding::broker).toList());
-    }
+        boolean lookahead = next >= to;
+ return new VerifyMirrorRecordsRequest(scope.mirror(), range.topic(), range.partition(), next, lookahead ? Long.MAX_VALUE : to, maxBytes,
+ replicas.stream().map(ReplicaFinding::broker).toList(), missing, lookahead);
+ }
 
-    /** Returns whether the comparison has advanced. */
+ /** Returns whether the comparison has advanced. */
     boolean accept(VerifyMirrorRecordsResponse response) {
         boolean advanced = response.nextOffset() > next || !response.findings().isEmpty();
-        deletedOffsets += response.firstOffset() - next;
+        missing = response.missing();
+ sourceEnd = Math.max(sourceEnd, response.sourceEndOffset());
+ if (next >= to) {
+ lookaheadChunks += advanced ? 1 : 0;
+ next = response.nextOffset();
+ return advanced;
+ }
+ deletedOffsets += response.firstOffset() - next;
         next = response.nextOffset();
         bytes += response.bytes();
         compactedBatches += response.compactedBatches();
@@ -74,7 +87,7 @@ final class PartitionProgress {
     }
 
     long comparedOffsets() {
-        return next - from - deletedOffsets;
+        return Math.min(next, to) - from - deletedOffsets;
     }
 
     /** The size of the selected offsets, estimated from the log's average. */
@@ -83,7 +96,7 @@ final class PartitionProgress {
     }
 
     double fractionDone() {
-        return isDone() ? 1 : (double) (next - from) / (to - from);
+        return isDone() || next >= to ? 1 : (double) (next - from) / (to - from);
     }
 
     long deletedOffsets() {
@@ -111,8 +124,11 @@ final class PartitionProgress {
     /** The first difference of each replica, lowest offset first. A broker of -1 stands for all replicas. */
     List<ReplicaFinding> findings() {
         List<ReplicaFinding> findings = new ArrayList<>(replicas);
-        if (failure != null) {
-            findings.add(new ReplicaFinding(-1, false, next, failure));
+        for (MissingRecord record : undecidedRecords() == 0 ? missing : List.<MissingRecord>of()) {
+ if (findings.stream().noneMatch(found -> found.broker() == record.broker())) {
+ findings.add(new ReplicaFinding(record.broker(), true, record.offset(), "the replica lacks this record, although no later record has replaced its key"));
+ } }
+ if (failure != null) { findings.add(new ReplicaFinding(-1, false, next, failure));
         }
         if (selected(range.sourceEndOffset(), range.endOffset()) > 0) {
             findings.add(new ReplicaFinding(

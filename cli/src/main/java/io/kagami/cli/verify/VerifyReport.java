@@ -1,5 +1,6 @@
 package io.kagami.cli.verify;
 
+import java.util.TreeSet;
 import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
@@ -31,19 +32,20 @@ public final class VerifyReport {
         this.elapsedMs = elapsedMs;
         partitions.forEach(partition -> partition.findings().forEach(found -> findings.add(finding(partition, found))));
         findings.addAll(others);
-        boolean restricted =
-                !scope.partitions().isEmpty() || scope.fromOffset() > 0 || scope.toOffset() < Long.MAX_VALUE;
-        if (restricted
-                && findings(Severity.ERROR).isEmpty()
+        
+        if (scope.hasOffsets() && isEqual()
                 && partitions.stream().allMatch(partition -> partition.comparedOffsets() == 0)) {
             findings.add(new MirrorFinding(
                     Severity.UNKNOWN,
                     "NO_MATCH",
                     null,
-                    "no mirrored record lies in the selected partitions and offsets"));
+                    "no mirrored record lies in the selected offsets"));
         }
-        note(
-                "LAG",
+        for (int number : new TreeSet<>(scope.partitions())) {
+ if (partitions.stream().noneMatch(partition -> partition.range().partition() == number)) {
+ findings.add(new MirrorFinding(Severity.UNKNOWN, "NO_MATCH", null, "partition " + number + " is not among the partitions that can be compared"));
+ } }
+ note("LAG",
                 PartitionProgress::unmirroredOffsets,
                 "source offsets were not mirrored when the verification began");
         note(
@@ -54,8 +56,8 @@ public final class VerifyReport {
                 "LOG_START",
                 PartitionProgress::deletedOffsets,
                 "offsets were already deleted on the source or on a replica");
-        note(
-                "COMPACTION",
+        note("COMPACTION", PartitionProgress::undecidedRecords, "records are missing on a replica, and source records beyond the compared ones may have replaced them");
+ note("COMPACTION",
                 PartitionProgress::compactedBatches,
                 "batches are compacted differently, so only the records that both sides have were compared");
     }
@@ -122,24 +124,28 @@ public final class VerifyReport {
                         Numbers.count(ofTopic.stream()
                                 .mapToLong(PartitionProgress::bytes)
                                 .sum()),
-                        verdict(ofTopic.stream()
-                                .flatMap(partition -> partition.findings().stream())
-                                .toList())));
-        return table;
+                        verdict(ofTopic)));
+return table;
     }
 
-    private static String verdict(List<ReplicaFinding> found) {
-        return found.isEmpty() ? "yes" : found.stream().anyMatch(ReplicaFinding::differs) ? "NO" : Numbers.UNKNOWN;
-    }
+    private String verdict(List<PartitionProgress> ofTopic) {
+ List<ReplicaFinding> found = ofTopic.stream().flatMap(partition -> partition.findings().stream()).toList();
+ if (!found.isEmpty()) {
+ return found.stream().anyMatch(ReplicaFinding::differs) ? "NO" : Numbers.UNKNOWN;
+ }
+ return scope.hasOffsets() && ofTopic.stream().allMatch(partition -> partition.comparedOffsets() == 0) ? "-" : "yes";
+ }
 
-    public String summary() {
+ public String summary() {
         String compared = Numbers.bytes(bytes()) + " in " + Numbers.of(partitions.size(), "partition") + " compared in "
                 + Numbers.seconds(elapsedMs) + ".";
         int differences = findings(Severity.ERROR).size();
         if (differences > 0) {
             return Numbers.of(differences, "difference") + " found. " + compared;
         }
-        return (isEqual() ? "No differences. " : "The verification is incomplete. ") + compared;
+        long unmirrored = partitions.stream().mapToLong(PartitionProgress::unmirroredOffsets).sum();
+ return (isEqual() ? "No differences. " : "The verification is incomplete. ") + compared
+ + (unmirrored == 0 ? "" : " The destination lacks the last " + Numbers.count(unmirrored) + " source offsets.");
     }
 
     public Map<String, Object> json() {
@@ -159,7 +165,8 @@ public final class VerifyReport {
         map.put("partition", partition.range().partition());
         map.put("offsets", partition.comparedOffsets());
         map.put("bytes", partition.bytes());
-        map.put("complete", partition.findings().isEmpty());
+        map.put("unmirroredOffsets", partition.unmirroredOffsets());
+ map.put("complete", partition.findings().isEmpty());
         map.put(
                 "differences",
                 partition.findings().stream()

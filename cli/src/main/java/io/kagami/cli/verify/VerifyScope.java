@@ -22,4 +22,6 @@ public record VerifyScope(
     public static VerifyScope all(String mirror) {
         return new VerifyScope(mirror, List.of(), List.of(), Set.of(), 0, Long.MAX_VALUE, 0);
     }
+
+boolean hasOffsets() { return fromOffset > 0 || toOffset < Long.MAX_VALUE; }
 }

@@ -1,5 +1,6 @@
 package io.kagami.cli.verify;
 
+import io.kagami.protocol.MirrorMessages.MissingRecord;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
@@ -20,7 +21,7 @@ class VerifyReportTest {
     private static VerifyMirrorRecordsResponse compared(
             long first, long next, int equalReplicas, ReplicaFinding... findings) {
         return new VerifyMirrorRecordsResponse(
-                (short) 0, null, first, next, 10, 0, 0, equalReplicas, List.of(findings));
+                (short) 0, null, first, next, 10, 0, 0, equalReplicas, List.of(findings), next, List.of());
     }
 
     private static VerifyReport report(VerifyScope scope, PartitionProgress partition) {
@@ -72,4 +73,28 @@ class VerifyReportTest {
         assertThat(report(ALL, failed).summary()).startsWith("The verification is incomplete.");
         assertThat(report(outside, partition(outside, 0, 100, 100)).isEqual()).isFalse();
     }
+
+@Test
+ void aPartitionThatDoesNotExistIsNamed() {
+ VerifyScope scope = new VerifyScope("m", List.of(), List.of(), Set.of(0, 7), 0, Long.MAX_VALUE, 0);
+
+ assertThat(report(scope, partition(scope, 0, 0, 0)).findings()).singleElement().satisfies(finding -> assertThat(finding.text()).startsWith("partition 7 "));
+ }
+
+@Test
+ void aMissingRecordDiffersOnlyWhenTheSourceHasBeenReadToItsEnd() {
+ List<MissingRecord> missing = List.of(new MissingRecord(2, 17, 1));
+ PartitionProgress partition = partition(ALL, 0, 100, 100);
+ partition.accept(new VerifyMirrorRecordsResponse((short) 0, null, 0, 100, 10, 1, 0, 3, List.of(), 120, missing));
+
+ assertThat(partition.isDone()).isFalse();
+ assertThat(partition.findings()).isEmpty();
+ assertThat(partition.request(1).keysOnly()).isTrue();
+
+ partition.accept(new VerifyMirrorRecordsResponse((short) 0, null, 100, 125, 10, 0, 0, 0, List.of(), 125, missing));
+
+ assertThat(partition.isDone()).isTrue();
+ assertThat(partition.comparedOffsets()).isEqualTo(100);
+ assertThat(partition.findings()).extracting(ReplicaFinding::offset).containsExactly(17L);
+ }
 }

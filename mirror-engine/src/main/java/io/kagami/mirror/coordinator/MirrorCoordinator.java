@@ -104,13 +104,10 @@ public final class MirrorCoordinator {
     }
 
     public void check(StopRequest request, long maxLagMs, CompletableFuture<CheckClusterMirrorResponse> response) {
-        ReadinessCheck check = new ReadinessCheck(mirror, source, syncs, request, maxLagMs);
-        TopicSelector selected = TopicSelection.selector(request.topics(), request.exclude());
-        syncs.compareGroups(() -> leaders.statusesOfAllBrokers(
-                check.topics(), statuses -> response.complete(check.run(statuses, discovery.unmirrored(selected)))));
-    }
+        new ReadinessCheck(mirror, source, leaders, syncs, discovery, request, maxLagMs, response).begin();
+ }
 
-    public void verify(StopRequest request, CompletableFuture<VerifyMirrorTopicsResponse> response) {
+ public void verify(StopRequest request, CompletableFuture<VerifyMirrorTopicsResponse> response) {
         new TopicVerification(mirror, source, leaders, syncs, request, response).begin();
     }
 

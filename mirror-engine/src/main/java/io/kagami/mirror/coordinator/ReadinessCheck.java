@@ -1,5 +1,12 @@
 package io.kagami.mirror.coordinator;
 
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.Texts;
+import java.util.Set;
+import io.kagami.mirror.status.PartitionLeaders;
+import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
+import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.FailoverLag;
@@ -27,18 +34,26 @@ import java.util.Map;
 /** One check of whether a mirror is ready for a failover. An error is a reason why it is not. Used on the mirror's loop only. */
 final class ReadinessCheck {
     private static final long POLL_MARGIN_MS = 1_000;
+ private static final long SOURCE_TIMEOUT_MS = 10_000;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final Syncs syncs;
+    private final PartitionLeaders leaders;
+ private final Syncs syncs;
+ private final Discovery discovery;
+ private final CompletableFuture<CheckClusterMirrorResponse> response;
+ private final TopicSelector selected;
     private final TopicSelection selection;
     private final long maxLagMs;
     private final List<LocalTopic> active;
     private final List<MirrorFinding> findings = new ArrayList<>();
+ private boolean sourceRead;
 
     /** @throws Refused if a pattern is invalid */
-    ReadinessCheck(MirrorContext mirror, SourceCluster source, Syncs syncs, StopRequest request, long maxLagMs) {
-        this.mirror = mirror;
+    ReadinessCheck(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, Syncs syncs, Discovery discovery, StopRequest request, long maxLagMs,
+ CompletableFuture<CheckClusterMirrorResponse> response) {
+ this.leaders = leaders; this.discovery = discovery; this.response = response; this.selected = TopicSelection.selector(request.topics(), request.exclude());
+ this.mirror = mirror;
         this.source = source;
         this.syncs = syncs;
         this.selection = TopicSelection.of(mirror, request.topics(), request.exclude());
@@ -48,22 +63,38 @@ final class ReadinessCheck {
                 .toList();
     }
 
-    List<String> topics() {
-        return active.stream().map(LocalTopic::name).toList();
-    }
+    /** The source's topics are read again, because a new topic or partition would be lost whole. */
+ void begin() {
+ mirror.executor().after(SOURCE_TIMEOUT_MS, () -> onSource(Set.of(), "the source did not respond within " + SOURCE_TIMEOUT_MS / 1000 + " s"));
+ Consumer<ClusterMetadata> listed = metadata -> onSource(SourceCluster.userTopics(metadata), null);
+ Consumer<Throwable> failed = failure -> onSource(Set.of(), "the source's topics cannot be read: " + Texts.reason(failure));
+ if (mirror.config().discovery() == null) {
+ source.metadata(names(), listed, failed);
+ } else {
+ source.allTopics(mirror.config().includedNames(), listed, failed);
+ }
+ }
 
-    /** @param unmirrored why source topics that the check covers are not mirrored, by topic */
-    CheckClusterMirrorResponse run(StatusSnapshot statuses, Map<String, String> unmirrored) {
-        findings.addAll(Findings.unmatched(selection, Severity.ERROR));
-        if (active.isEmpty() && selection.refused().isEmpty()) {
-            add(Severity.ERROR, "NO_MATCH", "no topic is being mirrored");
-        }
-        if (!source.isReachable() || source.isWrongCluster()) {
-            add(Severity.ERROR, "SOURCE", source.status());
-        }
-        unmirrored.forEach(
-                (topic, reason) -> findings.add(new MirrorFinding(Severity.ERROR, "NOT_MIRRORED", topic, reason)));
-        statuses.notes().forEach(note -> add(Severity.WARNING, "SOURCE", note));
+ private List<String> names() {
+ return active.stream().map(LocalTopic::name).toList();
+ }
+
+ /** @param problem null if the source has responded */
+ private void onSource(Set<String> sourceTopics, String problem) {
+ if (sourceRead) { return; }
+ sourceRead = true;
+ if (problem != null) { add(Severity.ERROR, "SOURCE", problem); }
+ Map<String, String> unmirrored = discovery.unmirrored(selected);
+ sourceTopics.stream().filter(topic -> selected.matches(topic) && mirror.covers(topic) && mirror.cluster().topic(topic).isEmpty())
+ .forEach(topic -> unmirrored.putIfAbsent(topic, "it is new on the source, and is started at the next metadata refresh"));
+ unmirrored.forEach((topic, reason) -> findings.add(new MirrorFinding(Severity.ERROR, "NOT_MIRRORED", topic, reason)));
+ syncs.compareGroups(() -> leaders.statusesOfAllBrokers(names(), statuses -> response.complete(result(statuses))));
+ }
+
+ private CheckClusterMirrorResponse result(StatusSnapshot statuses) {
+ findings.addAll(Findings.unmatched(selection, Severity.ERROR));
+ if (active.isEmpty() && selection.refused().isEmpty()) { add(Severity.ERROR, "NO_MATCH", "no topic is being mirrored"); }
+ statuses.notes().forEach(note -> add(Severity.WARNING, "SOURCE", note));
         long lagMs = checkPartitions(statuses);
         syncs.report().forEach(this::checkSync);
         mirror.ledger()
@@ -101,7 +132,7 @@ final class ReadinessCheck {
                         mirror.executor().nowMs(),
                         2L * mirror.config().fetch().waitMs() + POLL_MARGIN_MS);
                 lagsMs.accept(lagMs);
-                if (part.reportedPhase() != Phase.MIRRORING) {
+                if (part.reportedPhase() != Phase.MIRRORING || part.log().isEmpty()) {
                     String state = part.stateName()
                             + (part.details().isEmpty() ? "" : " (" + String.join("; ", part.details()) + ")");
                     states.computeIfAbsent(state, key -> new ArrayList<>()).add(id.toString());

@@ -1,5 +1,10 @@
 package io.kagami.mirror.core;
 
+import java.util.TreeMap;
+import java.util.Set;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.NavigableMap;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
@@ -18,7 +23,8 @@ import java.util.Optional;
  * cleaned at different times, so there only the records that both still have must be equal.
  */
 public final class BatchComparison {
-    private static final int INFLATED_BYTES_MAX = 128 << 20;
+    static final int INFLATED_BYTES_MAX = 128 << 20;
+ private static final int LACKING_MAX = 10_000;
 
     private final ByteBuffer source;
     private final ByteBuffer replica;
@@ -27,7 +33,8 @@ public final class BatchComparison {
     /** The length of the two buffers' common prefix, whose batches need no further comparison. */
     private final int equalBytes;
 
-    private int sourceAt;
+    private final NavigableMap<Long, Long> lacking = new TreeMap<>();
+ private int sourceAt;
     private int replicaAt;
     private long bytes;
     private int compactedBatches;
@@ -72,8 +79,8 @@ public final class BatchComparison {
     /**
      * @param bytes of the source's batches that were compared
      * @param compactedBatches batches that compaction has changed or removed on one side
-     */
-    public record Result(long bytes, int compactedBatches, Optional<Difference> difference) {}
+ * @param lacking first and last offset of the source's records that the replica of a compacted topic lacks; bounded
+ */ public record Result(long bytes, int compactedBatches, NavigableMap<Long, Long> lacking, Optional<Difference> difference) {}
 
     private BatchComparison(ByteBuffer source, ByteBuffer replica, boolean compacted) {
         this.source = source;
@@ -96,7 +103,7 @@ public final class BatchComparison {
                     Math.min(comparison.firstCompacted, replica.nextOffset()),
                     "the replica's log is damaged: " + replica.fault());
         }
-        return new Result(comparison.bytes, comparison.compactedBatches, Optional.ofNullable(difference));
+        return new Result(comparison.bytes, comparison.compactedBatches, comparison.lacking, Optional.ofNullable(difference));
     }
 
     private Difference run(long from, long to) {
@@ -188,7 +195,12 @@ public final class BatchComparison {
             boolean sameWriter = expected.control() == actual.control() && expected.producerId() == actual.producerId();
             Map<Long, RecordView> byOffset = new HashMap<>();
             expected.forEach(INFLATED_BYTES_MAX, record -> byOffset.put(record.offset(), record));
-            return actual.records(INFLATED_BYTES_MAX).stream()
+            List<RecordView> records = actual.records(INFLATED_BYTES_MAX);
+ if (expected.baseOffset() == actual.baseOffset() && expected.lastOffset() == actual.lastOffset()) {
+ Set<Long> present = records.stream().map(RecordView::offset).collect(Collectors.toSet());
+ byOffset.keySet().stream().filter(offset -> !present.contains(offset)).forEach(offset -> lacks(offset, offset));
+ }
+ return records.stream()
                     .filter(record -> byOffset.containsKey(record.offset())
                             && !(sameWriter && record.equals(byOffset.get(record.offset()))))
                     .findFirst()
@@ -206,6 +218,7 @@ public final class BatchComparison {
                     "the replica lacks the source's " + name(source, sourceAt));
         }
         onCompacted(BatchHeader.baseOffset(source, sourceAt));
+ lacks(BatchHeader.baseOffset(source, sourceAt), BatchHeader.lastOffset(source, sourceAt));
         nextOnSource();
         return null;
     }
@@ -223,7 +236,12 @@ public final class BatchComparison {
         return null;
     }
 
-    private void onCompacted(long offset) {
+    /** The batches of formats 0 and 1 change their bounds in a compaction, so their records are not followed. */
+ private void lacks(long first, long last) {
+ if (lacking.size() < LACKING_MAX && BatchHeader.magic(source, sourceAt) >= 2) { lacking.put(first, last); }
+ }
+
+ private void onCompacted(long offset) {
         compactedBatches++;
         firstCompacted = Math.min(firstCompacted, offset);
     }

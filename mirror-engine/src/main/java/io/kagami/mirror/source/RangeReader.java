@@ -42,10 +42,10 @@ public final class RangeReader {
      * @param startOffset the source's log start offset; it is exact only if it is above the requested offset
      * @param batches empty if the log starts above the requested offset, has no batch from there on, or a quota held them back
      */
-    public record Batches(long startOffset, ByteBuffer batches, int throttleMs, Runnable release)
+    public record Batches(long startOffset, long highWatermark, ByteBuffer batches, int throttleMs, Runnable release)
             implements AutoCloseable {
         static Batches none(long startOffset, int throttleMs) {
-            return new Batches(startOffset, ByteBuffer.allocate(0), throttleMs, () -> {});
+            return new Batches(startOffset, -1, ByteBuffer.allocate(0), throttleMs, () -> {});
         }
 
         @Override
@@ -113,7 +113,7 @@ public final class RangeReader {
         Errors error =
                 Errors.forCode(data == null || response.errorCode() != 0 ? response.errorCode() : data.errorCode());
         if (error == Errors.NONE && data != null && RecordSlices.of(data).hasRemaining()) {
-            if (!read.result().complete(new Batches(-1, RecordSlices.of(data), 0, reply::close))) {
+            if (!read.result().complete(new Batches(-1, data.highWatermark(), RecordSlices.of(data), 0, reply::close))) {
                 reply.close();
             }
             return;
@@ -155,7 +155,7 @@ public final class RangeReader {
                                 ByteBuffer copy = ByteBuffer.allocate(batches.remaining())
                                         .put(batches.duplicate())
                                         .flip();
-                                read.result().complete(new Batches(-1, copy, 0, () -> {}));
+                                read.result().complete(new Batches(-1, data.highWatermark(), copy, 0, () -> {}));
                             }
                         },
                         reason -> fail(read, reason));

@@ -1,5 +1,6 @@
 package io.kagami.mirror.sync;
 
+import java.util.Optional;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.GroupDifference;
@@ -39,8 +40,12 @@ public final class GroupComparison {
      * @param offset on the destination, or -1
      * @param last null if no offset was read from the source
      * @param difference null if there is none, or if the group is not selected
-     */
-    public record Row(String group, At at, long offset, SyncedOffset last, long ageMs, GroupDifference difference) {}
+ * @param atLogStart whether the offset is not above the destination's log start offset
+ */ public record Row(String group, At at, long offset, SyncedOffset last, long ageMs, GroupDifference difference, boolean atLogStart) {
+ /** A sync raises an offset whose records were deleted to the log start offset, which is no fault of the copy. */
+ boolean isExpected() {
+ return difference.isExpected() || (difference == GroupDifference.AHEAD && atLogStart);
+ } }
 
     private final MirrorContext mirror;
     private final PartitionLeaders leaders;
@@ -102,7 +107,8 @@ public final class GroupComparison {
                 boolean named =
                         difference != null && mirror.config().syncs().groups().matches(group);
                 if (offset >= 0 || named) {
-                    rows.add(new Row(group, at, offset, last, synced.ageMs(key), named ? difference : null));
+                    boolean atLogStart = Optional.ofNullable(statuses.get(at)).flatMap(PartitionStatus::log).filter(log -> offset <= log.startOffset()).isPresent();
+ rows.add(new Row(group, at, offset, last, synced.ageMs(key), named ? difference : null, atLogStart));
                 }
             }
         });
@@ -125,11 +131,11 @@ public final class GroupComparison {
     }
 
     /** One sentence for each wanted kind of difference that the last comparison of these topics found. */
-    List<String> differences(Collection<String> topics, Predicate<GroupDifference> wanted) {
+    List<String> differences(Collection<String> topics, Predicate<Row> wanted) {
         Map<GroupDifference, Map<String, List<Row>>> kinds = new EnumMap<>(GroupDifference.class);
         topics.stream()
                 .flatMap(topic -> differing.getOrDefault(topic, List.of()).stream())
-                .filter(row -> wanted.test(row.difference()))
+                .filter(wanted)
                 .forEach(row -> kinds.computeIfAbsent(row.difference(), kind -> new TreeMap<>())
                         .computeIfAbsent(row.group(), group -> new ArrayList<>())
                         .add(row));

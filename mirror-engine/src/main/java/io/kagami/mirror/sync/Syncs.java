@@ -171,12 +171,12 @@ public final class Syncs {
                             findings,
                             Severity.ERROR,
                             "GROUP_OFFSETS",
-                            comparison.differences(topics, kind -> !kind.isExpected()));
+                            comparison.differences(topics, row -> !row.isExpected()));
                     add(
                             findings,
                             Severity.WARNING,
                             "GROUP_OFFSETS",
-                            comparison.differences(topics, GroupDifference::isExpected));
+                            comparison.differences(topics, GroupComparison.Row::isExpected));
                     add(findings, Severity.WARNING, "GROUP_OFFSETS", groupSync.unsynced());
                     add(findings, Severity.ERROR, "ACLS", acls.aclDifferences());
                     add(findings, Severity.WARNING, "ACLS", acls.credentialDifferences());
@@ -214,7 +214,7 @@ public final class Syncs {
     /** What applications would find different on the destination for this topic. It stays valid after the topic has stopped, for the receipt. */
     public List<String> differences(String topic) {
         List<String> differences = new ArrayList<>(configSync.differences(topic));
-        differences.addAll(comparison.differences(List.of(topic), kind -> true));
+        differences.addAll(comparison.differences(List.of(topic), row -> true));
         differences.addAll(groupSync.differences(topic));
         differences.addAll(clamp.differences(topic));
         differences.addAll(acls.differences());
@@ -239,7 +239,7 @@ public final class Syncs {
         if (!topics.isEmpty()) {
             // While a topic is mirrored, a clamped offset is ordinary lag.
             comparison
-                    .differences(topics, kind -> kind != GroupDifference.CLAMPED)
+                    .differences(topics, row -> row.difference() != GroupDifference.CLAMPED)
                     .forEach(text -> notes.add("differs: " + text));
             groupSync.unsynced().forEach(text -> notes.add("differs: " + text));
         }

@@ -1,5 +1,10 @@
 package io.kagami.broker.mirror.verify;
 
+import java.util.TreeMap;
+import io.kagami.mirror.core.MissingRecords;
+import io.kagami.protocol.MirrorMessages.MissingRecord;
+import java.util.SortedMap;
+import java.util.NavigableMap;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
@@ -78,7 +83,7 @@ public final class RecordVerifier implements AutoCloseable {
         }
         List<Integer> brokers =
                 new ArrayList<>(partition.replicas().isEmpty() ? List.of(cluster.nodeId()) : partition.replicas());
-        brokers.removeAll(request.skippedReplicas());
+        brokers.removeIf(broker -> request.keysOnly() || request.skippedReplicas().contains(broker));
         Range range = new Range(
                 topic.name(),
                 topic.id(),
@@ -95,17 +100,17 @@ public final class RecordVerifier implements AutoCloseable {
                 .thenCompose(compacted -> inspections
                         .readSource(request.mirror(), range.topic(), range.partition(), range.from(), range.bytes())
                         .thenCompose(source -> CompletableFuture.completedFuture(source)
-                                .thenComposeAsync(fetched -> onSource(fetched, range, brokers, compacted), loop)
+                                .thenComposeAsync(fetched -> onSource(fetched, range, brokers, compacted, request.missing()), loop)
                                 .whenComplete((response, failure) -> source.close())))
                 .whenComplete((response, failure) -> steps.release());
     }
 
     private CompletionStage<VerifyMirrorRecordsResponse> onSource(
-            RangeReader.Batches fetched, Range requested, List<Integer> brokers, boolean compacted) {
+            RangeReader.Batches fetched, Range requested, List<Integer> brokers, boolean compacted, List<MissingRecord> missing) {
         if (fetched.throttleMs() > 0 || fetched.startOffset() > requested.from()) {
             long next = Math.min(requested.to(), Math.max(requested.from(), fetched.startOffset()));
             return CompletableFuture.completedFuture(new VerifyMirrorRecordsResponse(
-                    (short) 0, null, next, next, 0, 0, fetched.throttleMs(), brokers.size(), List.of()));
+                    (short) 0, null, next, next, 0, 0, fetched.throttleMs(), brokers.size(), List.of(), -1, fetched.throttleMs() > 0 ? missing : List.of()));
         }
         Chunk source = Chunk.of(fetched.batches(), requested.from(), requested.to());
         if (source.nextOffset() <= requested.from()) {
@@ -127,9 +132,7 @@ public final class RecordVerifier implements AutoCloseable {
                 .thenApplyAsync(
                         all -> compare(
                                 source,
-                                replicas.stream().map(CompletableFuture::join).toList(),
-                                range,
-                                compacted),
+                                replicas.stream().map(CompletableFuture::join).toList(), range, compacted, fetched.highWatermark(), missing),
                         loop)
                 .whenComplete((response, failure) -> own.close());
     }
@@ -151,8 +154,8 @@ public final class RecordVerifier implements AutoCloseable {
                 .toCompletableFuture();
     }
 
-    private static VerifyMirrorRecordsResponse compare(
-            Chunk source, List<Replica> replicas, Range range, boolean compacted) {
+    private VerifyMirrorRecordsResponse compare(
+            Chunk source, List<Replica> replicas, Range range, boolean compacted, long sourceEnd, List<MissingRecord> missing) {
         List<ReplicaFinding> findings = new ArrayList<>();
         IdentityHashMap<Replica, Chunk> chunks = new IdentityHashMap<>();
         for (Replica replica : replicas) {
@@ -178,13 +181,16 @@ public final class RecordVerifier implements AutoCloseable {
                 .mapToLong(replica -> replica.batches().startOffset())
                 .max()
                 .orElse(range.from());
-        long bytes = 0;
+        long bytes = replicas.isEmpty() ? source.batches().remaining() : 0;
         int compactedBatches = 0;
+ SortedMap<Integer, NavigableMap<Long, Long>> lacking = new TreeMap<>();
         for (Map.Entry<Replica, Chunk> each : chunks.entrySet()) {
             int broker = each.getKey().broker();
             BatchComparison.Result result = BatchComparison.compare(
                     source, each.getValue(), each.getKey().batches().startOffset(), next, compacted);
             bytes = Math.max(bytes, result.bytes());
+ // After a failover, the destination's own records replace mirrored ones.
+ if (cluster.image().topic(range.topicId()).filter(TopicImage::mirrored).isPresent()) { lacking.put(broker, result.lacking()); }
             compactedBatches = Math.max(compactedBatches, result.compactedBatches());
             result.difference()
                     .ifPresent(difference ->
@@ -199,8 +205,7 @@ public final class RecordVerifier implements AutoCloseable {
                 bytes,
                 compactedBatches,
                 0,
-                replicas.size() - findings.size(),
-                findings);
+                replicas.size() - findings.size(), findings, sourceEnd, MissingRecords.after(missing, source.batches(), range.from(), next, lacking));
     }
 
     @Override
