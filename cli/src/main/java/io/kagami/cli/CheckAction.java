@@ -1,6 +1,5 @@
 package io.kagami.cli;
 
-import java.time.Duration;
 import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
@@ -10,6 +9,7 @@ import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.PrivateApi;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,9 +20,9 @@ import picocli.CommandLine.Option;
 /** {@code kagami mirrors --check}: whether a mirror is ready for a failover. */
 final class CheckAction {
     /** The server may wait for the mirror's coordinator, the source and the partition leaders. */
- static final Duration REQUEST_TIME = Duration.ofSeconds(60);
+    static final Duration REQUEST_TIME = Duration.ofSeconds(60);
 
- private static final long MAX_LAG_DEFAULT_S = 30;
+    private static final long MAX_LAG_DEFAULT_S = 30;
     private static final long MAX_LAG_LIMIT_S = 1_000_000_000;
 
     @Option(

@@ -298,8 +298,10 @@ final class MirrorsCommand implements Callable<Integer> {
         if (action.stop) {
             return drainTimeout().plus(STOP_TIME);
         }
-        if (action.check) { return CheckAction.REQUEST_TIME; }
- return action.plan ? PlanAction.REQUEST_TIME : action.verify ? Verification.REQUEST_TIME : Duration.ZERO;
+        if (action.check) {
+            return CheckAction.REQUEST_TIME;
+        }
+        return action.plan ? PlanAction.REQUEST_TIME : action.verify ? Verification.REQUEST_TIME : Duration.ZERO;
     }
 
     private void checkUsage() {

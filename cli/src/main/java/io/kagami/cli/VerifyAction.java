@@ -52,6 +52,11 @@ final class VerifyAction {
             description = "With --verify: read at most this much per second from the source, such as 500K or 20M.")
     private Long rate;
 
+    @Option(
+            names = "--compacted",
+            description = "With --verify: compare as compacted topics, for those that were compacted earlier.")
+    private boolean compacted;
+
     /** Reads bytes per second, with an optional decimal suffix. */
     static final class RateConverter implements ITypeConverter<Long> {
         private static final Pattern FORM = Pattern.compile("([1-9]\\d{0,8})(?:([KMG])(?:B(?:/S)?)?)?");
@@ -70,8 +75,10 @@ final class VerifyAction {
 
     /** What is wrong with the options. */
     Optional<String> usageError(boolean verifying) {
-        if (!verifying && Stream.of(partitions, fromOffset, toOffset, rate).anyMatch(Objects::nonNull)) {
-            return Optional.of("--partitions, --from-offset, --to-offset and --rate require --verify");
+        if (!verifying
+                && (compacted
+                        || Stream.of(partitions, fromOffset, toOffset, rate).anyMatch(Objects::nonNull))) {
+            return Optional.of("--partitions, --from-offset, --to-offset, --rate and --compacted require --verify");
         }
         if (from() < 0 || (partitions != null && partitions.stream().anyMatch(number -> number < 0))) {
             return Optional.of("--partitions and --from-offset must not be negative");
@@ -98,7 +105,8 @@ final class VerifyAction {
                 partitions == null ? Set.of() : partitions,
                 from(),
                 to(),
-                rate == null ? 0 : rate);
+                rate == null ? 0 : rate,
+                compacted);
         LivePanel panel = new LivePanel(screen);
         VerifyReport report;
         try {

@@ -111,7 +111,7 @@ class AccessControlIT {
                         new PlanClusterMirrorRequest(
                                 new MirrorTopicsRequest(mirror, List.of(), List.of(), List.of()), unreachableSource());
                     case VERIFY_MIRROR_RECORDS ->
-                        new VerifyMirrorRecordsRequest(mirror, "topic", 0, 0, 1, 1, List.of(), List.of(), false);
+                        new VerifyMirrorRecordsRequest(mirror, "topic", 0, 0, 1, 1, List.of(), List.of(), false, false);
                     default -> new MirrorTopicsRequest(mirror, List.of("all"), List.of(), List.of());
                 };
         return user.ask(api, request, Body.class).toString().contains("errorCode=" + DENIED + ",");

@@ -65,6 +65,12 @@ class InspectionClusterIT {
                     .contains("No differences.");
             Eventually.succeeds(KagamiCluster.SOON, () -> run(3, "--check").ok());
 
+            TestAcls.create(nodes.admin(), "DENY app READ TOPIC " + TOPIC);
+            Eventually.succeeds(KagamiCluster.SOON, () -> assertThat(fails(3, "--verify"))
+                    .contains("ACLS: only the destination has ", "User:app"));
+            TestAcls.delete(nodes.admin(), "DENY app READ TOPIC " + TOPIC);
+            Eventually.succeeds(KagamiCluster.SOON, () -> run(3, "--verify").ok());
+
             int leader = nodes.leader(TOPIC, 0);
             int follower = leader % 3 + 1;
             long onFollower = SegmentDamage.flipByte(nodes.node(follower), TOPIC + "-0", 7);

@@ -1,10 +1,5 @@
 package io.kagami.it;
 
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.clients.admin.RecordsToDelete;
-import org.apache.kafka.clients.admin.NewPartitions;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.admin.Admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.PrivateApi;
@@ -15,8 +10,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -84,13 +84,15 @@ class InspectionIT {
     @Test
     void verifyLocatesAFlippedByteAndAMissingBatch() throws IOException {
         mirror("damaged");
- Fill.create(source, "damaged-keys", 1, Map.of("cleanup.policy", "compact"));
- try (KafkaProducer<byte[], byte[]> producer = Fill.producer(source, Map.of())) {
- Stream.of("replaced", "first", "lost", "replaced").forEach(key -> Fill.get(producer.send(new ProducerRecord<>("damaged-keys", Fill.bytes(key), new byte[1]))));
- }
- kagami.createMirror("damaged-keys", source);
- kagami.startTopics("damaged-keys", "damaged-keys");
- Eventually.mirrored(SOON, source, kagami.bootstrap(), List.of("damaged-keys"));
+        Fill.create(source, "damaged-keys", 1, Map.of("cleanup.policy", "compact"));
+        try (KafkaProducer<byte[], byte[]> producer = Fill.producer(source, Map.of())) {
+            Stream.of("replaced", "first", "lost", "replaced")
+                    .forEach(key -> Fill.get(
+                            producer.send(new ProducerRecord<>("damaged-keys", Fill.bytes(key), new byte[1]))));
+        }
+        kagami.createMirror("damaged-keys", source);
+        kagami.startTopics("damaged-keys", "damaged-keys");
+        Eventually.mirrored(SOON, source, kagami.bootstrap(), List.of("damaged-keys"));
         assertThat(run("--verify --mirror damaged").ok().out())
                 .containsPattern("damaged +2 +100 +[\\d,]+ +yes")
                 .contains("No differences.");
@@ -106,10 +108,11 @@ class InspectionIT {
 
         kagami.sigterm();
         long missing = SegmentDamage.removeBatch(kagami, "damaged-1", 6);
- SegmentDamage.removeBatch(kagami, "damaged-keys-0", 2);
- SegmentDamage.removeBatch(kagami, "damaged-keys-0", 0);
- kagami.start();
- Eventually.succeeds(SOON, () -> assertThat(fails("--verify --mirror damaged-keys")).contains("first differs at offset 2: the replica lacks this record"));
+        SegmentDamage.removeBatch(kagami, "damaged-keys-0", 2);
+        SegmentDamage.removeBatch(kagami, "damaged-keys-0", 0);
+        kagami.start();
+        Eventually.succeeds(SOON, () -> assertThat(fails("--verify --mirror damaged-keys"))
+                .contains("first differs at offset 2: the replica lacks this record"));
         Eventually.succeeds(SOON, () -> assertThat(fails("--verify --mirror damaged"))
                 .contains(
                         "partition 1 on broker 1 first differs at offset " + missing + ": the replica lacks",
@@ -117,23 +120,26 @@ class InspectionIT {
     }
 
     @Test
-    void verifyFindsNoDifferenceInACompactedTopicThatIsBeingWritten() { String topic = "verified-compacted";
+    void verifyFindsNoDifferenceInACompactedTopicThatIsBeingWritten() {
+        String topic = "verified-compacted";
         Fill.create(source, topic, 1, Map.of("cleanup.policy", "compact", "segment.ms", "300"));
         verifyWhileWriting(kagami, topic);
- }
+    }
 
- @Test
- @FullTier
- void verifyFindsNoDifferenceIfOnlyTheDestinationHasCompacted() {
- Fill.create(source, "verified-cleaned", 1, Map.of("cleanup.policy", "compact"));
- try (KagamiProcess cleaning = KagamiProcess.start("inspection-cleaning", Map.of("log.roll.ms", "300", "log.cleaner.backoff.ms", "500"))) {
- verifyWhileWriting(cleaning, "verified-cleaned");
- } }
+    @Test
+    @FullTier
+    void verifyFindsNoDifferenceIfOnlyTheDestinationHasCompacted() {
+        Fill.create(source, "verified-cleaned", 1, Map.of("cleanup.policy", "compact"));
+        try (KagamiProcess cleaning = KagamiProcess.start(
+                "inspection-cleaning", Map.of("log.roll.ms", "300", "log.cleaner.backoff.ms", "500"))) {
+            verifyWhileWriting(cleaning, "verified-cleaned");
+        }
+    }
 
- /** The segment age is not synced, so only one side compacts. */
- private static void verifyWhileWriting(KagamiProcess destination, String topic) {
- destination.createMirror(topic, source, "topic.properties.exclude=segment.ms");
- destination.startTopics(topic, topic);
+    /** The segment age is not synced, so only one side compacts. */
+    private static void verifyWhileWriting(KagamiProcess destination, String topic) {
+        destination.createMirror(topic, source, "topic.properties.exclude=segment.ms");
+        destination.startTopics(topic, topic);
         AtomicBoolean done = new AtomicBoolean();
         CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> {
             try (KafkaProducer<byte[], byte[]> producer = Fill.producer(source, Map.of("compression.type", "lz4"))) {
@@ -144,8 +150,11 @@ class InspectionIT {
             }
         });
         try {
-            Eventually.within(SOON)
-                    .until(() -> destination.mirrors("--verify", "--mirror", topic).ok().out().contains("compacted differently"));
+            Eventually.within(SOON).until(() -> destination
+                    .mirrors("--verify", "--mirror", topic)
+                    .ok()
+                    .out()
+                    .contains("compacted differently"));
         } finally {
             done.set(true);
             writing.join();
@@ -154,25 +163,36 @@ class InspectionIT {
 
     @Test
     void anAbandonedGroupIsNoDifferenceAndANewPartitionIsNotReady() {
- String topic = "abandoned";
- Fill.create(source, topic, 1, Map.of());
- Fill.batches(source, topic, 1, 4);
- TopicPartition first = new TopicPartition(topic, 0);
- try (Admin admin = Fill.admin(source)) {
- Fill.get(admin.alterConsumerGroupOffsets("abandoned-group", Map.of(first, new OffsetAndMetadata(2))).all());
- Fill.get(admin.deleteRecords(Map.of(first, RecordsToDelete.beforeOffset(12))).all());
- kagami.createMirror(topic, source);
- kagami.startTopics(topic, topic);
- Eventually.mirrored(SOON, source, kagami.bootstrap(), List.of(topic));
- assertThat(run("--verify --mirror " + topic).ok().out()).contains("abandoned-group (abandoned-0 at 12, source 2)");
+        String topic = "abandoned";
+        Fill.create(source, topic, 1, Map.of());
+        Fill.batches(source, topic, 1, 4);
+        TopicPartition first = new TopicPartition(topic, 0);
+        try (Admin admin = Fill.admin(source)) {
+            Fill.get(admin.alterConsumerGroupOffsets("abandoned-group", Map.of(first, new OffsetAndMetadata(2)))
+                    .all());
+            Fill.get(admin.deleteRecords(Map.of(first, RecordsToDelete.beforeOffset(12)))
+                    .all());
+            kagami.createMirror(topic, source);
+            kagami.startTopics(topic, topic);
+            Eventually.mirrored(SOON, source, kagami.bootstrap(), List.of(topic));
+            assertThat(run("--verify --mirror " + topic).ok().out())
+                    .contains("abandoned-group (abandoned-0 at 12, source 2)");
+            kagami.mirrors("--recover", "--recopy", "--mirror", topic, "--topics", topic)
+                    .ok();
+            Eventually.succeeds(SOON, () -> assertThat(
+                            run("--verify --compacted --mirror " + topic).ok().out())
+                    .contains("(1 FAILBACK_CUT)")
+                    .containsPattern("abandoned +1 +8 "));
 
- Fill.get(admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(2))).all());
- }
- Eventually.succeeds(Duration.ofSeconds(30), () -> assertThat(fails("--check --mirror " + topic)).contains("the source has 2 partitions, the destination 1"));
- }
+            Fill.get(admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(2)))
+                    .all());
+        }
+        Eventually.succeeds(Duration.ofSeconds(30), () -> assertThat(fails("--check --mirror " + topic))
+                .contains("the source has 2 partitions, the destination 1"));
+    }
 
- @Test
- void checkSaysWhyAMirrorIsNotReadyAndVerifyStopsAtTheFailover() {
+    @Test
+    void checkSaysWhyAMirrorIsNotReadyAndVerifyStopsAtTheFailover() {
         mirror("checked");
         Eventually.succeeds(SOON, () -> assertThat(
                         run("--check --mirror checked --max-lag 0").ok().out())

@@ -1,9 +1,9 @@
 package io.kagami.protocol;
 
-import io.kagami.protocol.MirrorMessages.MissingRecord;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MissingRecord;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.PlannedTopic;
@@ -46,7 +46,16 @@ final class InspectionBodies {
                     findings(in));
         } else if (type == VerifyMirrorRecordsRequest.class) {
             return new VerifyMirrorRecordsRequest(
-                    in.string(), in.string(), in.int32(), in.int64(), in.int64(), in.int32(), in.list(in::int32), missing(in), in.bool());
+                    in.string(),
+                    in.string(),
+                    in.int32(),
+                    in.int64(),
+                    in.int64(),
+                    in.int32(),
+                    in.list(in::int32),
+                    missing(in),
+                    in.bool(),
+                    in.bool());
         } else if (type == VerifyMirrorRecordsResponse.class) {
             return new VerifyMirrorRecordsResponse(
                     in.int16(),
@@ -57,7 +66,9 @@ final class InspectionBodies {
                     in.int32(),
                     in.int32(),
                     in.int32(),
-                    in.list(() -> in.struct(() -> new ReplicaFinding(in.int32(), in.bool(), in.int64(), in.string()))), in.int64(), missing(in));
+                    in.list(() -> in.struct(() -> new ReplicaFinding(in.int32(), in.bool(), in.int64(), in.string()))),
+                    in.int64(),
+                    missing(in));
         }
         return null;
     }
@@ -89,8 +100,9 @@ final class InspectionBodies {
             out.int64(b.toOffset());
             out.int32(b.maxBytes());
             out.list(b.skippedReplicas(), out::int32);
- missing(out, b.missing());
- out.bool(b.keysOnly());
+            missing(out, b.missing());
+            out.bool(b.keysOnly());
+            out.bool(b.compacted());
         } else if (body instanceof VerifyMirrorRecordsResponse b) {
             records(out, b);
         } else {
@@ -140,18 +152,26 @@ final class InspectionBodies {
         out.list(response.findings(), finding -> {
             out.int32(finding.broker());
             out.bool(finding.differs());
-            out.int64(finding.offset()); out.string(finding.text()); out.tags(); });
- out.int64(response.sourceEndOffset());
- missing(out, response.missing());
- }
+            out.int64(finding.offset());
+            out.string(finding.text());
+            out.tags();
+        });
+        out.int64(response.sourceEndOffset());
+        missing(out, response.missing());
+    }
 
- private static List<MissingRecord> missing(BodyReader in) {
- return in.list(() -> in.struct(() -> new MissingRecord(in.int32(), in.int64(), in.int32())));
- }
+    private static List<MissingRecord> missing(BodyReader in) {
+        return in.list(() -> in.struct(() -> new MissingRecord(in.int32(), in.int64(), in.int32())));
+    }
 
- private static void missing(BodyWriter out, List<MissingRecord> missing) {
- out.list(missing, record -> { out.int32(record.broker()); out.int64(record.offset()); out.int32(record.keyHash()); out.tags(); });
- }
+    private static void missing(BodyWriter out, List<MissingRecord> missing) {
+        out.list(missing, record -> {
+            out.int32(record.broker());
+            out.int64(record.offset());
+            out.int32(record.keyHash());
+            out.tags();
+        });
+    }
 
     private static List<MirrorFinding> findings(BodyReader in) {
         return in.list(() -> in.struct(

@@ -393,6 +393,7 @@ public final class MirrorMessages {
      * @param skippedReplicas brokers that an earlier response has reported
      * @param missing of the previous response
      * @param keysOnly compare no replica, and only look for source records that replace the missing ones
+     * @param compacted compare as a compacted topic, whatever its cleanup policy is now
      */
     public record VerifyMirrorRecordsRequest(
             String mirror,
@@ -401,7 +402,10 @@ public final class MirrorMessages {
             long fromOffset,
             long toOffset,
             int maxBytes,
-            List<Integer> skippedReplicas, List<MissingRecord> missing, boolean keysOnly)
+            List<Integer> skippedReplicas,
+            List<MissingRecord> missing,
+            boolean keysOnly,
+            boolean compacted)
             implements Body {}
 
     /**
@@ -422,17 +426,21 @@ public final class MirrorMessages {
             long bytes,
             int compactedBatches,
             int throttleMs,
-            int equalReplicas, List<ReplicaFinding> findings, long sourceEndOffset, List<MissingRecord> missing)
+            int equalReplicas,
+            List<ReplicaFinding> findings,
+            long sourceEndOffset,
+            List<MissingRecord> missing)
             implements Body {
         public static VerifyMirrorRecordsResponse failed(short errorCode, String errorMessage) {
-            return new VerifyMirrorRecordsResponse(errorCode, errorMessage, -1, -1, 0, 0, 0, 0, List.of(), -1, List.of());
+            return new VerifyMirrorRecordsResponse(
+                    errorCode, errorMessage, -1, -1, 0, 0, 0, 0, List.of(), -1, List.of());
         }
     }
 
     /** A source record of a compacted topic that a replica lacks. Compaction explains that only if a later record has the same key. */
- public record MissingRecord(int broker, long offset, int keyHash) {}
+    public record MissingRecord(int broker, long offset, int keyHash) {}
 
- /** @param differs false if the replica could not be compared from this offset on */
+    /** @param differs false if the replica could not be compared from this offset on */
     public record ReplicaFinding(int broker, boolean differs, long offset, String text) {}
 
     /** Number of entries of one kind in the loss ledger. */

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 
 /** Gives the mirror engine access to the ACLs in the metadata log. */
 public record MirrorAclsPort(SecurityWriter security, Optional<Authorizer> authorizer) implements LocalAcls {
@@ -22,6 +23,11 @@ public record MirrorAclsPort(SecurityWriter security, Optional<Authorizer> autho
     @Override
     public boolean isSuperUser(String principal) {
         return authorizer.isPresent() && authorizer.get().superUsers().contains(principal);
+    }
+
+    @Override
+    public Set<Acl> all() {
+        return security.state().acls().stream().collect(Collectors.toSet());
     }
 
     @Override

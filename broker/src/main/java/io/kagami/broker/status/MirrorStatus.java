@@ -86,10 +86,10 @@ record MirrorStatus(
 
     private static Label source(String status) {
         // A connection stays open while the source hangs.
- if (status.startsWith(CONNECTED) && status.contains(Stall.SOURCE_UNREACHABLE.text())) {
- return new Label("Not responding", Severity.ERROR);
- }
- if (status.startsWith(CONNECTED)) {
+        if (status.startsWith(CONNECTED) && status.contains(Stall.SOURCE_UNREACHABLE.text())) {
+            return new Label("Not responding", Severity.ERROR);
+        }
+        if (status.startsWith(CONNECTED)) {
             return new Label("Connected", Severity.OK);
         }
         return status.startsWith(CONNECTING)

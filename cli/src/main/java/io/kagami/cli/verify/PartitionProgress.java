@@ -12,9 +12,9 @@ import java.util.List;
 /** How far one partition has been compared, and what was found. It does no I/O. */
 final class PartitionProgress {
     /** Bounds how much of the source is read beyond the range. */
- private static final int LOOKAHEAD_CHUNKS_MAX = 64;
+    private static final int LOOKAHEAD_CHUNKS_MAX = 64;
 
- private final VerifyRange range;
+    private final VerifyRange range;
     private final VerifyScope scope;
     private final long from;
     private final long to;
@@ -25,9 +25,9 @@ final class PartitionProgress {
     private long compactedBatches;
     private boolean anyReplicaLeft = true;
     private String failure;
- private List<MissingRecord> missing = List.of();
- private long sourceEnd;
- private int lookaheadChunks;
+    private List<MissingRecord> missing = List.of();
+    private long sourceEnd;
+    private int lookaheadChunks;
 
     PartitionProgress(VerifyRange range, VerifyScope scope) {
         this.range = range;
@@ -46,30 +46,42 @@ final class PartitionProgress {
     }
 
     boolean isDone() {
-        return (next >= to && (undecidedRecords() == 0 || lookaheadChunks == LOOKAHEAD_CHUNKS_MAX)) || !anyReplicaLeft || failure != null; }
+        return (next >= to && (undecidedRecords() == 0 || lookaheadChunks == LOOKAHEAD_CHUNKS_MAX))
+                || !anyReplicaLeft
+                || failure != null;
+    }
 
- /** Records that a replica lacks, and that a source record which has not been read yet may have replaced. */
- long undecidedRecords() {
- return next < sourceEnd ? missing.size() : 0;
- }
+    /** Records that a replica lacks, and that a source record which has not been read yet may have replaced. */
+    long undecidedRecords() {
+        return next < sourceEnd ? missing.size() : 0;
+    }
 
     VerifyMirrorRecordsRequest request(int maxBytes) {
         boolean lookahead = next >= to;
- return new VerifyMirrorRecordsRequest(scope.mirror(), range.topic(), range.partition(), next, lookahead ? Long.MAX_VALUE : to, maxBytes,
- replicas.stream().map(ReplicaFinding::broker).toList(), missing, lookahead);
- }
+        return new VerifyMirrorRecordsRequest(
+                scope.mirror(),
+                range.topic(),
+                range.partition(),
+                next,
+                lookahead ? Long.MAX_VALUE : to,
+                maxBytes,
+                replicas.stream().map(ReplicaFinding::broker).toList(),
+                missing,
+                lookahead,
+                scope.compacted());
+    }
 
- /** Returns whether the comparison has advanced. */
+    /** Returns whether the comparison has advanced. */
     boolean accept(VerifyMirrorRecordsResponse response) {
         boolean advanced = response.nextOffset() > next || !response.findings().isEmpty();
         missing = response.missing();
- sourceEnd = Math.max(sourceEnd, response.sourceEndOffset());
- if (next >= to) {
- lookaheadChunks += advanced ? 1 : 0;
- next = response.nextOffset();
- return advanced;
- }
- deletedOffsets += response.firstOffset() - next;
+        sourceEnd = Math.max(sourceEnd, response.sourceEndOffset());
+        if (next >= to) {
+            lookaheadChunks += advanced ? 1 : 0;
+            next = response.nextOffset();
+            return advanced;
+        }
+        deletedOffsets += response.firstOffset() - next;
         next = response.nextOffset();
         bytes += response.bytes();
         compactedBatches += response.compactedBatches();
@@ -125,10 +137,16 @@ final class PartitionProgress {
     List<ReplicaFinding> findings() {
         List<ReplicaFinding> findings = new ArrayList<>(replicas);
         for (MissingRecord record : undecidedRecords() == 0 ? missing : List.<MissingRecord>of()) {
- if (findings.stream().noneMatch(found -> found.broker() == record.broker())) {
- findings.add(new ReplicaFinding(record.broker(), true, record.offset(), "the replica lacks this record, although no later record has replaced its key"));
- } }
- if (failure != null) { findings.add(new ReplicaFinding(-1, false, next, failure));
+            if (findings.stream().noneMatch(found -> found.broker() == record.broker())) {
+                findings.add(new ReplicaFinding(
+                        record.broker(),
+                        true,
+                        record.offset(),
+                        "the replica lacks this record, although no later record has replaced its key"));
+            }
+        }
+        if (failure != null) {
+            findings.add(new ReplicaFinding(-1, false, next, failure));
         }
         if (selected(range.sourceEndOffset(), range.endOffset()) > 0) {
             findings.add(new ReplicaFinding(

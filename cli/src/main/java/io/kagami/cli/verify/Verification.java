@@ -1,10 +1,13 @@
 package io.kagami.cli.verify;
 
 import io.kagami.cli.view.Numbers;
+import io.kagami.cli.wire.Ledger;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyRange;
@@ -16,6 +19,7 @@ import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
 import io.kagami.protocol.client.Reply;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
@@ -94,8 +98,18 @@ public final class Verification {
                         scope.partitions().isEmpty() || scope.partitions().contains(range.partition()))
                 .map(range -> new PartitionProgress(range, scope))
                 .toList();
-        partitions.stream().filter(partition -> !partition.isDone()).forEach(ready::add);
         metadata = wire.metadata(topicNames());
+        partitions.stream()
+                .filter(this::isDenied)
+                .forEach(partition ->
+                        partition.giveUp("finding its leader needs DESCRIBE on the topic; grant it with kagami acls"));
+        partitions.stream().filter(partition -> !partition.isDone()).forEach(ready::add);
+        List<MirrorFinding> findings = new ArrayList<>(topics.findings());
+        try {
+            findings.addAll(readLedger());
+        } catch (Refused e) {
+            findings.add(new MirrorFinding(Severity.UNKNOWN, "LEDGER", null, e.getMessage()));
+        }
         advancedAtMs = nowMs();
         while (inFlight > 0 || !ready.isEmpty() || !delayed.isEmpty()) {
             if (nowMs() - advancedAtMs > PATIENCE_MS && inFlight == 0) {
@@ -108,7 +122,27 @@ public final class Verification {
             awaitOutcome();
             show();
         }
-        return new VerifyReport(scope, partitions, topics.findings(), nowMs());
+        return new VerifyReport(scope, partitions, findings, nowMs());
+    }
+
+    private boolean isDenied(PartitionProgress partition) {
+        ClusterMetadata.Topic topic = metadata.topics().get(partition.range().topic());
+        return topic != null && topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code();
+    }
+
+    /** Leaves out the entries of earlier topics with the same names. */
+    private List<MirrorFinding> readLedger() {
+        LedgerFindings ledger = new LedgerFindings();
+        new Ledger(wire).entries(scope.mirror(), metadata.topics()::containsKey, entry -> {
+            String topic = String.valueOf(entry.get("topic"));
+            if (metadata.topics().get(topic).topicId().toString().equals(entry.get("topicId"))
+                    && entry.get("partition") instanceof Number partition
+                    && entry.get("firstOffset") instanceof Number first
+                    && (scope.partitions().isEmpty() || scope.partitions().contains(partition.intValue()))) {
+                ledger.add(topic, partition.intValue(), String.valueOf(entry.get("kind")), first.longValue());
+            }
+        });
+        return ledger.findings();
     }
 
     private List<String> topicNames() {

@@ -1,6 +1,5 @@
 package io.kagami.cli.verify;
 
-import java.util.TreeSet;
 import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
@@ -13,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
@@ -32,20 +32,24 @@ public final class VerifyReport {
         this.elapsedMs = elapsedMs;
         partitions.forEach(partition -> partition.findings().forEach(found -> findings.add(finding(partition, found))));
         findings.addAll(others);
-        
-        if (scope.hasOffsets() && isEqual()
+
+        if (scope.hasOffsets()
+                && isEqual()
                 && partitions.stream().allMatch(partition -> partition.comparedOffsets() == 0)) {
             findings.add(new MirrorFinding(
-                    Severity.UNKNOWN,
-                    "NO_MATCH",
-                    null,
-                    "no mirrored record lies in the selected offsets"));
+                    Severity.UNKNOWN, "NO_MATCH", null, "no mirrored record lies in the selected offsets"));
         }
         for (int number : new TreeSet<>(scope.partitions())) {
- if (partitions.stream().noneMatch(partition -> partition.range().partition() == number)) {
- findings.add(new MirrorFinding(Severity.UNKNOWN, "NO_MATCH", null, "partition " + number + " is not among the partitions that can be compared"));
- } }
- note("LAG",
+            if (partitions.stream().noneMatch(partition -> partition.range().partition() == number)) {
+                findings.add(new MirrorFinding(
+                        Severity.UNKNOWN,
+                        "NO_MATCH",
+                        null,
+                        "partition " + number + " is not among the partitions that can be compared"));
+            }
+        }
+        note(
+                "LAG",
                 PartitionProgress::unmirroredOffsets,
                 "source offsets were not mirrored when the verification began");
         note(
@@ -56,8 +60,12 @@ public final class VerifyReport {
                 "LOG_START",
                 PartitionProgress::deletedOffsets,
                 "offsets were already deleted on the source or on a replica");
-        note("COMPACTION", PartitionProgress::undecidedRecords, "records are missing on a replica, and source records beyond the compared ones may have replaced them");
- note("COMPACTION",
+        note(
+                "COMPACTION",
+                PartitionProgress::undecidedRecords,
+                "records are missing on a replica, and source records beyond the compared ones may have replaced them");
+        note(
+                "COMPACTION",
                 PartitionProgress::compactedBatches,
                 "batches are compacted differently, so only the records that both sides have were compared");
     }
@@ -125,27 +133,36 @@ public final class VerifyReport {
                                 .mapToLong(PartitionProgress::bytes)
                                 .sum()),
                         verdict(ofTopic)));
-return table;
+        return table;
     }
 
     private String verdict(List<PartitionProgress> ofTopic) {
- List<ReplicaFinding> found = ofTopic.stream().flatMap(partition -> partition.findings().stream()).toList();
- if (!found.isEmpty()) {
- return found.stream().anyMatch(ReplicaFinding::differs) ? "NO" : Numbers.UNKNOWN;
- }
- return scope.hasOffsets() && ofTopic.stream().allMatch(partition -> partition.comparedOffsets() == 0) ? "-" : "yes";
- }
+        List<ReplicaFinding> found = ofTopic.stream()
+                .flatMap(partition -> partition.findings().stream())
+                .toList();
+        if (!found.isEmpty()) {
+            return found.stream().anyMatch(ReplicaFinding::differs) ? "NO" : Numbers.UNKNOWN;
+        }
+        return scope.hasOffsets() && ofTopic.stream().allMatch(partition -> partition.comparedOffsets() == 0)
+                ? "-"
+                : "yes";
+    }
 
- public String summary() {
+    public String summary() {
         String compared = Numbers.bytes(bytes()) + " in " + Numbers.of(partitions.size(), "partition") + " compared in "
                 + Numbers.seconds(elapsedMs) + ".";
         int differences = findings(Severity.ERROR).size();
         if (differences > 0) {
             return Numbers.of(differences, "difference") + " found. " + compared;
         }
-        long unmirrored = partitions.stream().mapToLong(PartitionProgress::unmirroredOffsets).sum();
- return (isEqual() ? "No differences. " : "The verification is incomplete. ") + compared
- + (unmirrored == 0 ? "" : " The destination lacks the last " + Numbers.count(unmirrored) + " source offsets.");
+        long unmirrored = partitions.stream()
+                .mapToLong(PartitionProgress::unmirroredOffsets)
+                .sum();
+        return (isEqual() ? "No differences. " : "The verification is incomplete. ")
+                + compared
+                + (unmirrored == 0
+                        ? ""
+                        : " The destination lacks the last " + Numbers.count(unmirrored) + " source offsets.");
     }
 
     public Map<String, Object> json() {
@@ -166,7 +183,7 @@ return table;
         map.put("offsets", partition.comparedOffsets());
         map.put("bytes", partition.bytes());
         map.put("unmirroredOffsets", partition.unmirroredOffsets());
- map.put("complete", partition.findings().isEmpty());
+        map.put("complete", partition.findings().isEmpty());
         map.put(
                 "differences",
                 partition.findings().stream()

@@ -10,6 +10,7 @@ import java.util.Set;
  * @param partitions empty for all
  * @param toOffset exclusive
  * @param bytesPerSecond read from the source; 0 for no limit
+ * @param compacted compare every topic as a compacted one
  */
 public record VerifyScope(
         String mirror,
@@ -18,10 +19,13 @@ public record VerifyScope(
         Set<Integer> partitions,
         long fromOffset,
         long toOffset,
-        long bytesPerSecond) {
+        long bytesPerSecond,
+        boolean compacted) {
     public static VerifyScope all(String mirror) {
-        return new VerifyScope(mirror, List.of(), List.of(), Set.of(), 0, Long.MAX_VALUE, 0);
+        return new VerifyScope(mirror, List.of(), List.of(), Set.of(), 0, Long.MAX_VALUE, 0, false);
     }
 
-boolean hasOffsets() { return fromOffset > 0 || toOffset < Long.MAX_VALUE; }
+    boolean hasOffsets() {
+        return fromOffset > 0 || toOffset < Long.MAX_VALUE;
+    }
 }

@@ -1,10 +1,11 @@
 package io.kagami.cli.verify;
 
-import io.kagami.protocol.MirrorMessages.MissingRecord;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MissingRecord;
 import io.kagami.protocol.MirrorMessages.ReplicaFinding;
+import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyRange;
 import java.util.List;
@@ -68,33 +69,50 @@ class VerifyReportTest {
     void whatCouldNotBeComparedIsNotEqual() {
         PartitionProgress failed = partition(ALL, 0, 100, 100);
         failed.giveUp("no leader");
-        VerifyScope outside = new VerifyScope("m", List.of(), List.of(), Set.of(), 500, 600, 0);
+        VerifyScope outside = new VerifyScope("m", List.of(), List.of(), Set.of(), 500, 600, 0, false);
 
         assertThat(report(ALL, failed).summary()).startsWith("The verification is incomplete.");
         assertThat(report(outside, partition(outside, 0, 100, 100)).isEqual()).isFalse();
     }
 
-@Test
- void aPartitionThatDoesNotExistIsNamed() {
- VerifyScope scope = new VerifyScope("m", List.of(), List.of(), Set.of(0, 7), 0, Long.MAX_VALUE, 0);
+    @Test
+    void aPartitionThatDoesNotExistIsNamed() {
+        VerifyScope scope = new VerifyScope("m", List.of(), List.of(), Set.of(0, 7), 0, Long.MAX_VALUE, 0, false);
 
- assertThat(report(scope, partition(scope, 0, 0, 0)).findings()).singleElement().satisfies(finding -> assertThat(finding.text()).startsWith("partition 7 "));
- }
+        assertThat(report(scope, partition(scope, 0, 0, 0)).findings())
+                .singleElement()
+                .satisfies(finding -> assertThat(finding.text()).startsWith("partition 7 "));
+    }
 
-@Test
- void aMissingRecordDiffersOnlyWhenTheSourceHasBeenReadToItsEnd() {
- List<MissingRecord> missing = List.of(new MissingRecord(2, 17, 1));
- PartitionProgress partition = partition(ALL, 0, 100, 100);
- partition.accept(new VerifyMirrorRecordsResponse((short) 0, null, 0, 100, 10, 1, 0, 3, List.of(), 120, missing));
+    @Test
+    void aMissingRecordDiffersOnlyWhenTheSourceHasBeenReadToItsEnd() {
+        List<MissingRecord> missing = List.of(new MissingRecord(2, 17, 1));
+        PartitionProgress partition = partition(ALL, 0, 100, 100);
+        partition.accept(
+                new VerifyMirrorRecordsResponse((short) 0, null, 0, 100, 10, 1, 0, 3, List.of(), 120, missing));
 
- assertThat(partition.isDone()).isFalse();
- assertThat(partition.findings()).isEmpty();
- assertThat(partition.request(1).keysOnly()).isTrue();
+        assertThat(partition.isDone()).isFalse();
+        assertThat(partition.findings()).isEmpty();
+        assertThat(partition.request(1).keysOnly()).isTrue();
 
- partition.accept(new VerifyMirrorRecordsResponse((short) 0, null, 100, 125, 10, 0, 0, 0, List.of(), 125, missing));
+        partition.accept(
+                new VerifyMirrorRecordsResponse((short) 0, null, 100, 125, 10, 0, 0, 0, List.of(), 125, missing));
 
- assertThat(partition.isDone()).isTrue();
- assertThat(partition.comparedOffsets()).isEqualTo(100);
- assertThat(partition.findings()).extracting(ReplicaFinding::offset).containsExactly(17L);
- }
+        assertThat(partition.isDone()).isTrue();
+        assertThat(partition.comparedOffsets()).isEqualTo(100);
+        assertThat(partition.findings()).extracting(ReplicaFinding::offset).containsExactly(17L);
+    }
+
+    @Test
+    void aCompactionGapCannotBeVerifiedUntilTheLogIsCopiedAgain() {
+        LedgerFindings ledger = new LedgerFindings();
+        ledger.add("t", 0, "COMPACTION_GAP", 20);
+        ledger.add("t", 0, "FAILBACK_CUT", 50);
+        assertThat(ledger.findings())
+                .extracting(MirrorFinding::severity)
+                .containsExactly(Severity.UNKNOWN, Severity.WARNING);
+
+        ledger.add("t", 0, "FAILBACK_CUT", 0);
+        assertThat(ledger.findings()).extracting(MirrorFinding::severity).containsExactly(Severity.WARNING);
+    }
 }

@@ -3,7 +3,6 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.StopRequest;
-import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.StatusSnapshot;
@@ -105,9 +104,9 @@ public final class MirrorCoordinator {
 
     public void check(StopRequest request, long maxLagMs, CompletableFuture<CheckClusterMirrorResponse> response) {
         new ReadinessCheck(mirror, source, leaders, syncs, discovery, request, maxLagMs, response).begin();
- }
+    }
 
- public void verify(StopRequest request, CompletableFuture<VerifyMirrorTopicsResponse> response) {
+    public void verify(StopRequest request, CompletableFuture<VerifyMirrorTopicsResponse> response) {
         new TopicVerification(mirror, source, leaders, syncs, request, response).begin();
     }
 

@@ -1,22 +1,18 @@
 package io.kagami.mirror.coordinator;
 
-import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.Texts;
-import java.util.Set;
-import io.kagami.mirror.status.PartitionLeaders;
-import java.util.function.Consumer;
-import java.util.concurrent.CompletableFuture;
-import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.FailoverLag;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.Syncs;
@@ -24,36 +20,50 @@ import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.client.ClusterMetadata;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** One check of whether a mirror is ready for a failover. An error is a reason why it is not. Used on the mirror's loop only. */
 final class ReadinessCheck {
     private static final long POLL_MARGIN_MS = 1_000;
- private static final long SOURCE_TIMEOUT_MS = 10_000;
+    private static final long SOURCE_TIMEOUT_MS = 10_000;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final PartitionLeaders leaders;
- private final Syncs syncs;
- private final Discovery discovery;
- private final CompletableFuture<CheckClusterMirrorResponse> response;
- private final TopicSelector selected;
+    private final Syncs syncs;
+    private final Discovery discovery;
+    private final CompletableFuture<CheckClusterMirrorResponse> response;
+    private final TopicSelector selected;
     private final TopicSelection selection;
     private final long maxLagMs;
     private final List<LocalTopic> active;
     private final List<MirrorFinding> findings = new ArrayList<>();
- private boolean sourceRead;
+    private boolean sourceRead;
 
     /** @throws Refused if a pattern is invalid */
-    ReadinessCheck(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, Syncs syncs, Discovery discovery, StopRequest request, long maxLagMs,
- CompletableFuture<CheckClusterMirrorResponse> response) {
- this.leaders = leaders; this.discovery = discovery; this.response = response; this.selected = TopicSelection.selector(request.topics(), request.exclude());
- this.mirror = mirror;
+    ReadinessCheck(
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            Syncs syncs,
+            Discovery discovery,
+            StopRequest request,
+            long maxLagMs,
+            CompletableFuture<CheckClusterMirrorResponse> response) {
+        this.leaders = leaders;
+        this.discovery = discovery;
+        this.response = response;
+        this.selected = TopicSelection.selector(request.topics(), request.exclude());
+        this.mirror = mirror;
         this.source = source;
         this.syncs = syncs;
         this.selection = TopicSelection.of(mirror, request.topics(), request.exclude());
@@ -64,38 +74,56 @@ final class ReadinessCheck {
     }
 
     /** The source's topics are read again, because a new topic or partition would be lost whole. */
- void begin() {
- mirror.executor().after(SOURCE_TIMEOUT_MS, () -> onSource(Set.of(), "the source did not respond within " + SOURCE_TIMEOUT_MS / 1000 + " s"));
- Consumer<ClusterMetadata> listed = metadata -> onSource(SourceCluster.userTopics(metadata), null);
- Consumer<Throwable> failed = failure -> onSource(Set.of(), "the source's topics cannot be read: " + Texts.reason(failure));
- if (mirror.config().discovery() == null) {
- source.metadata(names(), listed, failed);
- } else {
- source.allTopics(mirror.config().includedNames(), listed, failed);
- }
- }
+    void begin() {
+        mirror.executor()
+                .after(
+                        SOURCE_TIMEOUT_MS,
+                        () -> onSource(
+                                Set.of(), "the source did not respond within " + SOURCE_TIMEOUT_MS / 1000 + " s"));
+        Consumer<ClusterMetadata> listed = metadata -> onSource(SourceCluster.userTopics(metadata), null);
+        Consumer<Throwable> failed =
+                failure -> onSource(Set.of(), "the source's topics cannot be read: " + Texts.reason(failure));
+        if (mirror.config().discovery() == null) {
+            source.metadata(names(), listed, failed);
+        } else {
+            source.allTopics(mirror.config().includedNames(), listed, failed);
+        }
+    }
 
- private List<String> names() {
- return active.stream().map(LocalTopic::name).toList();
- }
+    private List<String> names() {
+        return active.stream().map(LocalTopic::name).toList();
+    }
 
- /** @param problem null if the source has responded */
- private void onSource(Set<String> sourceTopics, String problem) {
- if (sourceRead) { return; }
- sourceRead = true;
- if (problem != null) { add(Severity.ERROR, "SOURCE", problem); }
- Map<String, String> unmirrored = discovery.unmirrored(selected);
- sourceTopics.stream().filter(topic -> selected.matches(topic) && mirror.covers(topic) && mirror.cluster().topic(topic).isEmpty())
- .forEach(topic -> unmirrored.putIfAbsent(topic, "it is new on the source, and is started at the next metadata refresh"));
- unmirrored.forEach((topic, reason) -> findings.add(new MirrorFinding(Severity.ERROR, "NOT_MIRRORED", topic, reason)));
- syncs.compareGroups(() -> leaders.statusesOfAllBrokers(names(), statuses -> response.complete(result(statuses))));
- }
+    /** @param problem null if the source has responded */
+    private void onSource(Set<String> sourceTopics, String problem) {
+        if (sourceRead) {
+            return;
+        }
+        sourceRead = true;
+        if (problem != null) {
+            add(Severity.ERROR, "SOURCE", problem);
+        }
+        Map<String, String> unmirrored = discovery.unmirrored(selected);
+        sourceTopics.stream()
+                .filter(topic -> selected.matches(topic)
+                        && mirror.covers(topic)
+                        && mirror.cluster().topic(topic).isEmpty())
+                .forEach(topic -> unmirrored.putIfAbsent(
+                        topic, "it is new on the source, and is started at the next metadata refresh"));
+        unmirrored.forEach(
+                (topic, reason) -> findings.add(new MirrorFinding(Severity.ERROR, "NOT_MIRRORED", topic, reason)));
+        syncs.compareGroups(
+                () -> leaders.statusesOfAllBrokers(names(), statuses -> response.complete(result(statuses))));
+    }
 
- private CheckClusterMirrorResponse result(StatusSnapshot statuses) {
- findings.addAll(Findings.unmatched(selection, Severity.ERROR));
- if (active.isEmpty() && selection.refused().isEmpty()) { add(Severity.ERROR, "NO_MATCH", "no topic is being mirrored"); }
- statuses.notes().forEach(note -> add(Severity.WARNING, "SOURCE", note));
+    private CheckClusterMirrorResponse result(StatusSnapshot statuses) {
+        findings.addAll(Findings.unmatched(selection, Severity.ERROR));
+        if (active.isEmpty() && selection.refused().isEmpty()) {
+            add(Severity.ERROR, "NO_MATCH", "no topic is being mirrored");
+        }
+        statuses.notes().forEach(note -> add(Severity.WARNING, "SOURCE", note));
         long lagMs = checkPartitions(statuses);
+        syncs.problems(names()).forEach(problem -> add(Severity.ERROR, "SYNC", "the last sync failed: " + problem));
         syncs.report().forEach(this::checkSync);
         mirror.ledger()
                 .count(mirror.name())
@@ -165,9 +193,7 @@ final class ReadinessCheck {
     }
 
     private void checkSync(MirrorSync sync) {
-        if (sync.errorMessage() != null) {
-            add(Severity.ERROR, "SYNC", "the sync of " + sync.name() + " fails: " + sync.errorMessage());
-        } else if (sync.lastSuccessAgoMs() < 0) {
+        if (sync.errorMessage() == null && sync.lastSuccessAgoMs() < 0) {
             add(Severity.ERROR, "SYNC", "the sync of " + sync.name() + " has not completed yet");
         }
         sync.notes().stream()

@@ -1,10 +1,5 @@
 package io.kagami.mirror.core;
 
-import java.util.TreeMap;
-import java.util.Set;
-import java.util.List;
-import java.util.stream.Collectors;
-import java.util.NavigableMap;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
@@ -14,9 +9,14 @@ import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.records.RecordView;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * Compares the batches of a replica with the source's, over one range of offsets. Batches must be equal byte for byte. Two logs of a compacted topic are
@@ -24,7 +24,7 @@ import java.util.Optional;
  */
 public final class BatchComparison {
     static final int INFLATED_BYTES_MAX = 128 << 20;
- private static final int LACKING_MAX = 10_000;
+    private static final int LACKING_MAX = 10_000;
 
     private final ByteBuffer source;
     private final ByteBuffer replica;
@@ -34,7 +34,7 @@ public final class BatchComparison {
     private final int equalBytes;
 
     private final NavigableMap<Long, Long> lacking = new TreeMap<>();
- private int sourceAt;
+    private int sourceAt;
     private int replicaAt;
     private long bytes;
     private int compactedBatches;
@@ -79,8 +79,10 @@ public final class BatchComparison {
     /**
      * @param bytes of the source's batches that were compared
      * @param compactedBatches batches that compaction has changed or removed on one side
- * @param lacking first and last offset of the source's records that the replica of a compacted topic lacks; bounded
- */ public record Result(long bytes, int compactedBatches, NavigableMap<Long, Long> lacking, Optional<Difference> difference) {}
+     * @param lacking first and last offset of the source's records that the replica of a compacted topic lacks; bounded
+     */
+    public record Result(
+            long bytes, int compactedBatches, NavigableMap<Long, Long> lacking, Optional<Difference> difference) {}
 
     private BatchComparison(ByteBuffer source, ByteBuffer replica, boolean compacted) {
         this.source = source;
@@ -103,7 +105,8 @@ public final class BatchComparison {
                     Math.min(comparison.firstCompacted, replica.nextOffset()),
                     "the replica's log is damaged: " + replica.fault());
         }
-        return new Result(comparison.bytes, comparison.compactedBatches, comparison.lacking, Optional.ofNullable(difference));
+        return new Result(
+                comparison.bytes, comparison.compactedBatches, comparison.lacking, Optional.ofNullable(difference));
     }
 
     private Difference run(long from, long to) {
@@ -196,11 +199,13 @@ public final class BatchComparison {
             Map<Long, RecordView> byOffset = new HashMap<>();
             expected.forEach(INFLATED_BYTES_MAX, record -> byOffset.put(record.offset(), record));
             List<RecordView> records = actual.records(INFLATED_BYTES_MAX);
- if (expected.baseOffset() == actual.baseOffset() && expected.lastOffset() == actual.lastOffset()) {
- Set<Long> present = records.stream().map(RecordView::offset).collect(Collectors.toSet());
- byOffset.keySet().stream().filter(offset -> !present.contains(offset)).forEach(offset -> lacks(offset, offset));
- }
- return records.stream()
+            if (expected.baseOffset() == actual.baseOffset() && expected.lastOffset() == actual.lastOffset()) {
+                Set<Long> present = records.stream().map(RecordView::offset).collect(Collectors.toSet());
+                byOffset.keySet().stream()
+                        .filter(offset -> !present.contains(offset))
+                        .forEach(offset -> lacks(offset, offset));
+            }
+            return records.stream()
                     .filter(record -> byOffset.containsKey(record.offset())
                             && !(sameWriter && record.equals(byOffset.get(record.offset()))))
                     .findFirst()
@@ -218,7 +223,7 @@ public final class BatchComparison {
                     "the replica lacks the source's " + name(source, sourceAt));
         }
         onCompacted(BatchHeader.baseOffset(source, sourceAt));
- lacks(BatchHeader.baseOffset(source, sourceAt), BatchHeader.lastOffset(source, sourceAt));
+        lacks(BatchHeader.baseOffset(source, sourceAt), BatchHeader.lastOffset(source, sourceAt));
         nextOnSource();
         return null;
     }
@@ -237,11 +242,13 @@ public final class BatchComparison {
     }
 
     /** The batches of formats 0 and 1 change their bounds in a compaction, so their records are not followed. */
- private void lacks(long first, long last) {
- if (lacking.size() < LACKING_MAX && BatchHeader.magic(source, sourceAt) >= 2) { lacking.put(first, last); }
- }
+    private void lacks(long first, long last) {
+        if (lacking.size() < LACKING_MAX && BatchHeader.magic(source, sourceAt) >= 2) {
+            lacking.put(first, last);
+        }
+    }
 
- private void onCompacted(long offset) {
+    private void onCompacted(long offset) {
         compactedBatches++;
         firstCompacted = Math.min(firstCompacted, offset);
     }

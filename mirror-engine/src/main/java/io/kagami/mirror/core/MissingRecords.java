@@ -1,14 +1,14 @@
 package io.kagami.mirror.core;
 
-import io.kagami.protocol.records.RecordView;
-import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.MirrorMessages.MissingRecord;
-import java.util.Map;
-import io.kagami.protocol.records.MalformedRecords;
-import java.util.List;
-import java.util.LinkedHashMap;
-import java.nio.ByteBuffer;
 import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.MalformedRecords;
+import io.kagami.protocol.records.RecordBatches;
+import io.kagami.protocol.records.RecordView;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
 
@@ -33,7 +33,12 @@ public final class MissingRecords {
      *
      * @param lacking by broker; see {@link BatchComparison.Result}
      */
-    public static List<MissingRecord> after(List<MissingRecord> before, ByteBuffer sourceBatches, long from, long to, SortedMap<Integer, NavigableMap<Long, Long>> lacking) {
+    public static List<MissingRecord> after(
+            List<MissingRecord> before,
+            ByteBuffer sourceBatches,
+            long from,
+            long to,
+            SortedMap<Integer, NavigableMap<Long, Long>> lacking) {
         if (before.isEmpty() && lacking.values().stream().allMatch(Map::isEmpty)) {
             return List.of();
         }

@@ -11,6 +11,8 @@ public interface LocalAcls {
 
     boolean isSuperUser(String principal);
 
+    Set<Acl> all();
+
     /** The ACLs that this mirror has synced and that still exist. */
     Set<Acl> ownedBy(String mirror);
 

@@ -113,7 +113,8 @@ public final class RangeReader {
         Errors error =
                 Errors.forCode(data == null || response.errorCode() != 0 ? response.errorCode() : data.errorCode());
         if (error == Errors.NONE && data != null && RecordSlices.of(data).hasRemaining()) {
-            if (!read.result().complete(new Batches(-1, data.highWatermark(), RecordSlices.of(data), 0, reply::close))) {
+            if (!read.result()
+                    .complete(new Batches(-1, data.highWatermark(), RecordSlices.of(data), 0, reply::close))) {
                 reply.close();
             }
             return;

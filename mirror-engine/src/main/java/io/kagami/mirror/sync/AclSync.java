@@ -15,6 +15,7 @@ import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclMessages;
 import io.kagami.protocol.acl.AclResource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -37,6 +38,9 @@ final class AclSync {
     private List<String> aclDifferences = List.of();
     private List<SourceSecurity.Credential> sourceCredentials = List.of();
     private boolean closed;
+
+    /** Of the last listing; null before the first. */
+    private Set<Acl> sourceAcls;
 
     AclSync(MirrorContext mirror, SourceCluster source) {
         this.mirror = mirror;
@@ -106,6 +110,7 @@ final class AclSync {
     }
 
     private void apply(Optional<AclMessages.Listing> listing, SyncTimer.Done done) {
+        sourceAcls = listing.map(AclMessages.Listing::acls).orElse(Set.of());
         if (!isActive()) {
             done.with(inactive());
         } else if (listing.isEmpty()) {
@@ -191,6 +196,22 @@ final class AclSync {
     List<String> differences() {
         return Stream.concat(aclDifferences().stream(), credentialDifferences().stream())
                 .toList();
+    }
+
+    /** Names the DENYs or the ALLOWs that only the destination has, on these topics or on any group or transactional id. */
+    List<String> destinationOnly(Collection<String> topics, boolean denies) {
+        if (!isEnabled() || sourceAcls == null) {
+            return List.of();
+        }
+        Set<Acl> synced = local.ownedBy(mirror.name());
+        List<Acl> own = local.all().stream()
+                .filter(acl -> acl.denies() == denies && !sourceAcls.contains(acl) && !synced.contains(acl))
+                .filter(acl -> acl.type() == AclResource.TOPIC
+                        ? topics.stream().anyMatch(acl::covers)
+                        : acl.type() == AclResource.GROUP || acl.type() == AclResource.TRANSACTIONAL_ID)
+                .sorted()
+                .toList();
+        return own.isEmpty() ? List.of() : List.of("only the destination has " + Texts.named(own, Acl::toString));
     }
 
     List<String> aclDifferences() {

@@ -132,6 +132,11 @@ public final class ConfigSync {
         return sentences.stream().map(Printable::text).toList();
     }
 
+    /** Whether the source's configs of the topic have been read, and still may be. */
+    boolean isKnown(String topic) {
+        return configs.last(topic).isPresent() && !configs.isDenied(topic);
+    }
+
     /** Topics with the same difference share a sentence. */
     List<String> differences(Collection<String> topics, int limit) {
         Map<String, List<String>> topicsByText = new LinkedHashMap<>();

@@ -1,6 +1,5 @@
 package io.kagami.mirror.sync;
 
-import java.util.Optional;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.GroupDifference;
@@ -23,6 +22,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -40,12 +40,21 @@ public final class GroupComparison {
      * @param offset on the destination, or -1
      * @param last null if no offset was read from the source
      * @param difference null if there is none, or if the group is not selected
- * @param atLogStart whether the offset is not above the destination's log start offset
- */ public record Row(String group, At at, long offset, SyncedOffset last, long ageMs, GroupDifference difference, boolean atLogStart) {
- /** A sync raises an offset whose records were deleted to the log start offset, which is no fault of the copy. */
- boolean isExpected() {
- return difference.isExpected() || (difference == GroupDifference.AHEAD && atLogStart);
- } }
+     * @param atLogStart whether the offset is not above the destination's log start offset
+     */
+    public record Row(
+            String group,
+            At at,
+            long offset,
+            SyncedOffset last,
+            long ageMs,
+            GroupDifference difference,
+            boolean atLogStart) {
+        /** A sync raises an offset whose records were deleted to the log start offset, which is no fault of the copy. */
+        boolean isExpected() {
+            return difference.isExpected() || (difference == GroupDifference.AHEAD && atLogStart);
+        }
+    }
 
     private final MirrorContext mirror;
     private final PartitionLeaders leaders;
@@ -107,8 +116,12 @@ public final class GroupComparison {
                 boolean named =
                         difference != null && mirror.config().syncs().groups().matches(group);
                 if (offset >= 0 || named) {
-                    boolean atLogStart = Optional.ofNullable(statuses.get(at)).flatMap(PartitionStatus::log).filter(log -> offset <= log.startOffset()).isPresent();
- rows.add(new Row(group, at, offset, last, synced.ageMs(key), named ? difference : null, atLogStart));
+                    boolean atLogStart = Optional.ofNullable(statuses.get(at))
+                            .flatMap(PartitionStatus::log)
+                            .filter(log -> offset <= log.startOffset())
+                            .isPresent();
+                    rows.add(
+                            new Row(group, at, offset, last, synced.ageMs(key), named ? difference : null, atLogStart));
                 }
             }
         });

@@ -2,6 +2,7 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.MirrorKey;
 import io.kagami.mirror.MirrorMeters;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.DestinationConfigs;
@@ -161,7 +162,8 @@ public final class Syncs {
         acls.timer()
                 .now(() -> configs.now(() -> groups.now(() -> {
                     List<MirrorFinding> findings = new ArrayList<>();
-                    List<String> configTexts = configSync.differences(topics, Integer.MAX_VALUE);
+                    List<String> configTexts = configSync.differences(
+                            topics.stream().filter(configSync::isKnown).toList(), Integer.MAX_VALUE);
                     Map<Boolean, List<String>> excluded = configTexts.stream()
                             .collect(Collectors.partitioningBy(text -> text.endsWith(DestinationConfigs.EXCLUDED)));
                     add(findings, Severity.UNKNOWN, "SYNC", problems(topics));
@@ -179,6 +181,8 @@ public final class Syncs {
                             comparison.differences(topics, GroupComparison.Row::isExpected));
                     add(findings, Severity.WARNING, "GROUP_OFFSETS", groupSync.unsynced());
                     add(findings, Severity.ERROR, "ACLS", acls.aclDifferences());
+                    add(findings, Severity.ERROR, "ACLS", acls.destinationOnly(topics, true));
+                    add(findings, Severity.WARNING, "ACLS", acls.destinationOnly(topics, false));
                     add(findings, Severity.WARNING, "ACLS", acls.credentialDifferences());
                     if (!mirror.config().syncs().syncsAcls()) {
                         add(
@@ -187,12 +191,13 @@ public final class Syncs {
                                 "ACLS",
                                 List.of("ACLs were not compared, because acls.include and acls.exclude select none"));
                     }
-                    if (mirror.config().syncs().groups().isEmpty()) {
+                    if (mirror.config().filters().containsKey(MirrorKey.GROUPS_INCLUDE)
+                            || mirror.config().filters().containsKey(MirrorKey.GROUPS_EXCLUDE)) {
                         add(
                                 findings,
                                 Severity.WARNING,
                                 "GROUP_OFFSETS",
-                                List.of("group offsets were not compared, because groups.include selects none"));
+                                List.of("only the groups that groups.include and groups.exclude select were compared"));
                     }
                     done.accept(findings);
                 })));

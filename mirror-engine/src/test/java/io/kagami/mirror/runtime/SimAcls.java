@@ -25,6 +25,11 @@ final class SimAcls implements LocalAcls {
     }
 
     @Override
+    public Set<Acl> all() {
+        return Set.copyOf(synced);
+    }
+
+    @Override
     public Set<Acl> ownedBy(String mirror) {
         return Set.copyOf(synced);
     }

@@ -1,10 +1,5 @@
 package io.kagami.broker.mirror.verify;
 
-import java.util.TreeMap;
-import io.kagami.mirror.core.MissingRecords;
-import io.kagami.protocol.MirrorMessages.MissingRecord;
-import java.util.SortedMap;
-import java.util.NavigableMap;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
@@ -16,11 +11,13 @@ import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.core.BatchComparison;
 import io.kagami.mirror.core.BatchComparison.Chunk;
+import io.kagami.mirror.core.MissingRecords;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.MissingRecord;
 import io.kagami.protocol.MirrorMessages.ReplicaFinding;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
@@ -29,6 +26,9 @@ import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
@@ -83,7 +83,8 @@ public final class RecordVerifier implements AutoCloseable {
         }
         List<Integer> brokers =
                 new ArrayList<>(partition.replicas().isEmpty() ? List.of(cluster.nodeId()) : partition.replicas());
-        brokers.removeIf(broker -> request.keysOnly() || request.skippedReplicas().contains(broker));
+        brokers.removeIf(
+                broker -> request.keysOnly() || request.skippedReplicas().contains(broker));
         Range range = new Range(
                 topic.name(),
                 topic.id(),
@@ -100,17 +101,38 @@ public final class RecordVerifier implements AutoCloseable {
                 .thenCompose(compacted -> inspections
                         .readSource(request.mirror(), range.topic(), range.partition(), range.from(), range.bytes())
                         .thenCompose(source -> CompletableFuture.completedFuture(source)
-                                .thenComposeAsync(fetched -> onSource(fetched, range, brokers, compacted, request.missing()), loop)
+                                .thenComposeAsync(
+                                        fetched -> onSource(
+                                                fetched,
+                                                range,
+                                                brokers,
+                                                compacted || request.compacted(),
+                                                request.missing()),
+                                        loop)
                                 .whenComplete((response, failure) -> source.close())))
                 .whenComplete((response, failure) -> steps.release());
     }
 
     private CompletionStage<VerifyMirrorRecordsResponse> onSource(
-            RangeReader.Batches fetched, Range requested, List<Integer> brokers, boolean compacted, List<MissingRecord> missing) {
+            RangeReader.Batches fetched,
+            Range requested,
+            List<Integer> brokers,
+            boolean compacted,
+            List<MissingRecord> missing) {
         if (fetched.throttleMs() > 0 || fetched.startOffset() > requested.from()) {
             long next = Math.min(requested.to(), Math.max(requested.from(), fetched.startOffset()));
             return CompletableFuture.completedFuture(new VerifyMirrorRecordsResponse(
-                    (short) 0, null, next, next, 0, 0, fetched.throttleMs(), brokers.size(), List.of(), -1, fetched.throttleMs() > 0 ? missing : List.of()));
+                    (short) 0,
+                    null,
+                    next,
+                    next,
+                    0,
+                    0,
+                    fetched.throttleMs(),
+                    brokers.size(),
+                    List.of(),
+                    -1,
+                    fetched.throttleMs() > 0 ? missing : List.of()));
         }
         Chunk source = Chunk.of(fetched.batches(), requested.from(), requested.to());
         if (source.nextOffset() <= requested.from()) {
@@ -132,7 +154,11 @@ public final class RecordVerifier implements AutoCloseable {
                 .thenApplyAsync(
                         all -> compare(
                                 source,
-                                replicas.stream().map(CompletableFuture::join).toList(), range, compacted, fetched.highWatermark(), missing),
+                                replicas.stream().map(CompletableFuture::join).toList(),
+                                range,
+                                compacted,
+                                fetched.highWatermark(),
+                                missing),
                         loop)
                 .whenComplete((response, failure) -> own.close());
     }
@@ -155,7 +181,12 @@ public final class RecordVerifier implements AutoCloseable {
     }
 
     private VerifyMirrorRecordsResponse compare(
-            Chunk source, List<Replica> replicas, Range range, boolean compacted, long sourceEnd, List<MissingRecord> missing) {
+            Chunk source,
+            List<Replica> replicas,
+            Range range,
+            boolean compacted,
+            long sourceEnd,
+            List<MissingRecord> missing) {
         List<ReplicaFinding> findings = new ArrayList<>();
         IdentityHashMap<Replica, Chunk> chunks = new IdentityHashMap<>();
         for (Replica replica : replicas) {
@@ -183,14 +214,19 @@ public final class RecordVerifier implements AutoCloseable {
                 .orElse(range.from());
         long bytes = replicas.isEmpty() ? source.batches().remaining() : 0;
         int compactedBatches = 0;
- SortedMap<Integer, NavigableMap<Long, Long>> lacking = new TreeMap<>();
+        SortedMap<Integer, NavigableMap<Long, Long>> lacking = new TreeMap<>();
         for (Map.Entry<Replica, Chunk> each : chunks.entrySet()) {
             int broker = each.getKey().broker();
             BatchComparison.Result result = BatchComparison.compare(
                     source, each.getValue(), each.getKey().batches().startOffset(), next, compacted);
             bytes = Math.max(bytes, result.bytes());
- // After a failover, the destination's own records replace mirrored ones.
- if (cluster.image().topic(range.topicId()).filter(TopicImage::mirrored).isPresent()) { lacking.put(broker, result.lacking()); }
+            // After a failover, the destination's own records replace mirrored ones.
+            if (cluster.image()
+                    .topic(range.topicId())
+                    .filter(TopicImage::mirrored)
+                    .isPresent()) {
+                lacking.put(broker, result.lacking());
+            }
             compactedBatches = Math.max(compactedBatches, result.compactedBatches());
             result.difference()
                     .ifPresent(difference ->
@@ -205,7 +241,10 @@ public final class RecordVerifier implements AutoCloseable {
                 bytes,
                 compactedBatches,
                 0,
-                replicas.size() - findings.size(), findings, sourceEnd, MissingRecords.after(missing, source.batches(), range.from(), next, lacking));
+                replicas.size() - findings.size(),
+                findings,
+                sourceEnd,
+                MissingRecords.after(missing, source.batches(), range.from(), next, lacking));
     }
 
     @Override
