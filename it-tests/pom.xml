@@ -13,6 +13,7 @@
     <kerby.version>2.1.0</kerby.version>
     <!-- the test JVMs mostly wait for others -->
     <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
+    <test.forks>2</test.forks>
   </properties>
 
   <dependencies>
@@ -69,8 +70,8 @@
             <include>**/*Test.java</include>
             <include>**/*IT.java</include>
           </includes>
-          <!-- two JVMs take one class after the other from a common list -->
-          <forkCount>2</forkCount>
+          <!-- the JVMs take one class after the other from a common list -->
+          <forkCount>${test.forks}</forkCount>
           <reuseForks>true</reuseForks>
           <runOrder>reversealphabetical</runOrder>
           <systemPropertyVariables>
