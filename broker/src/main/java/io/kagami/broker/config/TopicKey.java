@@ -104,7 +104,7 @@ enum TopicKey {
             "delete",
             cleanupPolicy(),
             "Whether old records are deleted by retention, compacted, or both. An empty value retains all records."),
-    PREALLOCATE("preallocate", "log.preallocate", "false", bool(), "Preallocates the file of each new segment."),
+    PREALLOCATE("preallocate", "log.preallocate", "false", bool(), "No effect: segments are not preallocated."),
     INTERNAL_SEGMENT_BYTES(
             OwnTopics.INTERNAL_SEGMENT_BYTES, null, null, ints(14), "Segment size for tests. Overrides segment.bytes."),
     MAX_MESSAGE_BYTES(

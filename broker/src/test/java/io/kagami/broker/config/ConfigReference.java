@@ -7,6 +7,8 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.SaslConfigs;
+import org.apache.kafka.common.config.SslConfigs;
 
 /** Renders docs/configuration.md from the key definitions. */
 final class ConfigReference {
@@ -55,10 +57,11 @@ final class ConfigReference {
             %s
             ### TLS and SASL
 
-            A mirror also accepts these Kafka client configs for its connections to the source. See [security](security.md) for examples and restrictions.
+            A mirror knows these Kafka client configs for its connections to the source. Some are refused or have no effect, as the last column states.
+            Files, URLs and classes must be [allowed by the broker](security.md#what-a-mirror-config-cannot-do).
 
-            | Key | Type |
-            |---|---|
+            | Key | Type | Restriction |
+            |---|---|---|
             %s""";
 
     private ConfigReference() {}
@@ -89,7 +92,17 @@ final class ConfigReference {
                                 List.of(code(key.key()), code(key.fallback()), name(key.type()), prose(key.doc())))),
                 rows(SecurityKeys.definitions().values().stream()
                         .filter(key -> !MirrorKey.byName().containsKey(key.name))
-                        .map(key -> List.of(code(key.name), name(key.type)))));
+                        .map(key -> List.of(code(key.name), name(key.type), restriction(key.name)))));
+    }
+
+    private static String restriction(String securityKey) {
+        return switch (securityKey) {
+            case SaslConfigs.SASL_KERBEROS_KINIT_CMD ->
+                "Refused unless it has Kafka's default value, which has no effect. A mirror runs no programs.";
+            case SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG ->
+                "Refused with TLS unless it names Kafka's default factory.";
+            default -> SecurityKeys.withoutEffect(securityKey) ? "No effect." : "";
+        };
     }
 
     private static String rows(Stream<List<String>> rows) {

@@ -74,7 +74,8 @@ public final class SecurityKeys {
         return contains(key) && !key.equals(PROTOCOL) && definitions().get(key).type == ConfigDef.Type.PASSWORD;
     }
 
-    static boolean withoutEffect(String key) {
+    /** Whether Kagami ignores the key, whatever the security protocol is. */
+    public static boolean withoutEffect(String key) {
         return WITHOUT_EFFECT.contains(key);
     }
 }
