@@ -56,7 +56,12 @@ final class KagamiCluster implements AutoCloseable {
 
     /** Starts the nodes 1 to {@code voters}, which found the cluster. */
     static KagamiCluster start(String name, int voters, Map<String, String> config) {
+        return start(name, voters, config, Checkout.distribution());
+    }
+
+    static KagamiCluster start(String name, int voters, Map<String, String> config, Path distribution) {
         KagamiCluster cluster = stopped(name, voters, config);
+        cluster.nodes.values().forEach(node -> node.distribution(distribution));
         try {
             cluster.start();
             return cluster;

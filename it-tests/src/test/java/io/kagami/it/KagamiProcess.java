@@ -53,6 +53,7 @@ final class KagamiProcess implements AutoCloseable {
     private final int metricsPort = Ports.free();
     private final String heap;
     private final Map<String, String> config = new LinkedHashMap<>();
+    private Path distribution = Checkout.distribution();
     private String jvmOptions = "";
     private String failpointOption = "";
     private int filesMax;
@@ -108,6 +109,11 @@ final class KagamiProcess implements AutoCloseable {
         return this;
     }
 
+    /** Sets the distribution that every later start runs, such as that of an earlier release. */
+    void distribution(Path directory) {
+        distribution = directory;
+    }
+
     /** Writes the configuration file. */
     Path configFile() {
         try {
@@ -129,7 +135,7 @@ final class KagamiProcess implements AutoCloseable {
 
     /** Starts the process and returns at once. */
     void spawn() {
-        Path program = Checkout.distribution().resolve("bin/kagami");
+        Path program = distribution.resolve("bin/kagami");
         assertThat(program)
                 .as("the distribution; build it with mvn -pl cli -am package")
                 .exists();

@@ -7,6 +7,7 @@ import io.kagami.broker.core.mirror.StoreKey;
 import io.kagami.broker.core.mirror.StoreRecords;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.PrivateApi;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,11 +37,15 @@ final class MirroringCluster implements AutoCloseable {
     private final KagamiCluster nodes;
 
     MirroringCluster(String name, Map<String, String> config) {
+        this(name, config, Checkout.distribution());
+    }
+
+    MirroringCluster(String name, Map<String, String> config, Path distribution) {
         Map<String, String> all = new HashMap<>(config);
         all.put("default.replication.factor", "3");
         all.put("min.insync.replicas", "2");
         all.put("auto.leader.rebalance.enable", "false");
-        nodes = KagamiCluster.start(name, 3, all);
+        nodes = KagamiCluster.start(name, 3, all, distribution);
     }
 
     KagamiCluster nodes() {
