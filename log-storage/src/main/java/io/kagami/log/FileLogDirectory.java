@@ -45,6 +45,7 @@ public final class FileLogDirectory implements LogDirectory {
     private final Map<LogName, String> refused = new ConcurrentHashMap<>();
     private final List<SegmentedLog> replaced = new ArrayList<>();
     private final LogMaker maker;
+    private final DetachedLogs detached;
     private final WriteProbe probe;
     private final Retries retries = new Retries();
     private final RemovedSegments removed;
@@ -65,17 +66,19 @@ public final class FileLogDirectory implements LogDirectory {
         disk.forceDirectory(root);
         this.offsets = new OffsetFiles(disk, root);
         this.maker = new LogMaker(disk, this, logs);
+        this.detached = new DetachedLogs(disk, this);
         this.probe = new WriteProbe(disk, root);
         for (Path child : disk.list(root)) {
             String file = child.getFileName().toString();
             if (file.endsWith(DirectoryNames.DELETED)) {
-                remove(child);
+                removeSoon(child);
             } else if (file.endsWith(Checkpoint.TEMPORARY)) {
                 disk.delete(child);
             } else {
                 DirectoryNames.parse(file).ifPresent(found::add);
             }
         }
+        removeDeleted(); // Makes room on a full disk; a large remainder goes in the background.
     }
 
     /**
@@ -287,7 +290,7 @@ public final class FileLogDirectory implements LogDirectory {
 
     /** One without any record, its files made but not durable. */
     SegmentedLog empty(NewLog wanted) throws IOException {
-        offsets.forget(wanted.name()); // of one whose directory was removed by hand
+        offsets.forget(List.of(wanted.name())); // of one whose directory was removed by hand
         Path directory = directoryOf(wanted.name());
         LogLoader.State state = loader(directory, wanted.options()).load(LogLoader.Before.NOTHING);
         offsets.loaded(wanted.name(), state.unbrokenFrom());
@@ -295,50 +298,24 @@ public final class FileLogDirectory implements LogDirectory {
     }
 
     @Override
-    public void delete(LogName name) {
+    public void detach(LogName name, Disposal disposal) {
+        requireOpen();
         synchronized (monitor(name)) {
-            Path doomed = root.resolve(DirectoryNames.deleted(name));
-            if (rename(name, doomed, "it was deleted")) {
-                try {
-                    remove(doomed);
-                } catch (IOException e) {
-                    throw new StorageFault("cannot delete log " + name + " in " + root + ": " + FileReason.of(e), e);
+            PartitionLog log = logs.remove(name);
+            if (log != null) {
+                refused.remove(name);
+                if (log instanceof SegmentedLog segmented) {
+                    segmented.release(disposal == Disposal.DELETE ? "it was deleted" : "it was set aside");
                 }
+                detached.add(log, disposal);
             }
         }
         monitors.remove(name);
     }
 
     @Override
-    public void setAside(LogName name) {
-        synchronized (monitor(name)) {
-            rename(name, root.resolve(DirectoryNames.stray(name)), "it was set aside");
-        }
-    }
-
-    /** Closes the log and gives its directory another name, durably. False when there was none. */
-    private boolean rename(LogName name, Path other, String reason) {
-        requireOpen();
-        PartitionLog log = logs.remove(name);
-        if (log == null) {
-            return false;
-        }
-        refused.remove(name);
-        try {
-            if (log instanceof SegmentedLog segmented) {
-                segmented.release(reason);
-            }
-            offsets.forget(name);
-            Path directory = directoryOf(name);
-            if (!disk.exists(directory)) {
-                return false;
-            }
-            disk.rename(directory, other);
-            disk.forceDirectory(root);
-            return true;
-        } catch (IOException e) {
-            throw new StorageFault("cannot rename log " + name + " to " + other + ": " + FileReason.of(e), e);
-        }
+    public void disposeDetached() {
+        detached.dispose();
     }
 
     void remove(Path directory) throws IOException {
@@ -458,7 +435,7 @@ public final class FileLogDirectory implements LogDirectory {
                             .addKeyValue("log", name)
                             .addKeyValue("directory", root)
                             .log("Directory of a log that is offline was removed; the log may be created anew");
-                    offsets.forget(name);
+                    offsets.forget(List.of(name));
                     logs.remove(name);
                 } else {
                     comeBack(old, nowMs);

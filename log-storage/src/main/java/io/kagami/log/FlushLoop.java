@@ -97,13 +97,18 @@ final class FlushLoop implements AutoCloseable {
         }
     }
 
-    /** Forces what was asked for; does not wait for ever for a disk that hangs. */
+    /** Forces what was asked for; gives up only when no flush completes for some time. */
     @Override
     public void close() {
         threads.shutdown();
         try {
-            if (!threads.awaitTermination(CLOSE_S, TimeUnit.SECONDS)) {
-                threads.shutdownNow();
+            long completed = threads.getCompletedTaskCount();
+            while (!threads.awaitTermination(CLOSE_S, TimeUnit.SECONDS)) {
+                if (completed == threads.getCompletedTaskCount()) {
+                    threads.shutdownNow();
+                    return;
+                }
+                completed = threads.getCompletedTaskCount();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -1,7 +1,9 @@
 package io.kagami.log;
 
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.DiskWatch;
 import io.kagami.log.disk.FileDisk;
+import io.kagami.log.disk.WatchedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -32,6 +34,7 @@ public final class LogDirectories implements LogDirectory {
     private static final int CLOSE_S = 20;
 
     private final Disk disk;
+    private final DiskWatch watch;
     private final InstantSource clock;
     private final Function<LogName, LogOptions> options;
     private final int recoveryThreads;
@@ -54,12 +57,18 @@ public final class LogDirectories implements LogDirectory {
         }
     }
 
-    private LogDirectories(Disk disk, InstantSource clock, Function<LogName, LogOptions> options, int recoveryThreads) {
-        this.disk = disk;
+    private LogDirectories(
+            Disk disk,
+            DiskWatch watch,
+            InstantSource clock,
+            Function<LogName, LogOptions> options,
+            int recoveryThreads) {
+        this.disk = new WatchedDisk(disk, watch);
+        this.watch = watch;
         this.clock = clock;
         this.options = options;
         this.recoveryThreads = recoveryThreads;
-        this.moves = new LogMoves(disk, clock, this);
+        this.moves = new LogMoves(this.disk, clock, this);
     }
 
     /** Logs that go from one of the directories to another. */
@@ -85,8 +94,19 @@ public final class LogDirectories implements LogDirectory {
             Function<LogName, LogOptions> options,
             InstantSource clock,
             int recoveryThreads) {
+        return open(disk, new DiskWatch(paths, System::nanoTime), paths, options, clock, recoveryThreads);
+    }
+
+    /** As the other, on this disk. The watch sees every call to it. */
+    public static LogDirectories open(
+            Disk disk,
+            DiskWatch watch,
+            List<Path> paths,
+            Function<LogName, LogOptions> options,
+            InstantSource clock,
+            int recoveryThreads) {
         refuseIfOverlapping(paths);
-        LogDirectories all = new LogDirectories(disk, clock, options, recoveryThreads);
+        LogDirectories all = new LogDirectories(disk, watch, clock, options, recoveryThreads);
         paths.forEach(path -> all.slots.add(new Slot(path, all.slots.size())));
         try {
             all.openAll();
@@ -342,15 +362,15 @@ public final class LogDirectories implements LogDirectory {
     }
 
     @Override
-    public void delete(LogName name) {
+    public void detach(LogName name, Disposal disposal) {
         moves.drop(name);
-        open().forEach(directory -> directory.delete(name));
+        open().forEach(directory -> directory.detach(name, disposal));
     }
 
     @Override
-    public void setAside(LogName name) {
-        moves.drop(name);
-        open().forEach(directory -> directory.setAside(name));
+    public void disposeDetached() {
+        List<FileLogDirectory> online = open();
+        RecoveryLoop.forEach(online.size(), online, FileLogDirectory::disposeDetached);
     }
 
     /** On the threads of the directories; does not wait for them. */
@@ -482,10 +502,16 @@ public final class LogDirectories implements LogDirectory {
         closeWithin(CLOSE_S);
     }
 
+    private long progress(Slot slot) {
+        watch.sample();
+        return watch.progress(slot.path);
+    }
+
+    /** @param seconds how long a directory may go without progress */
     void closeWithin(int seconds) {
         moves.close();
         List<StorageFault> failed = new ArrayList<>();
-        RecoveryLoop.forEachWithin(seconds, slots, slot -> {
+        RecoveryLoop.forEachWhileProgressing(seconds, this::progress, slots, slot -> {
                     slot.upkeep.close();
                     FileLogDirectory directory = slot.directory;
                     if (directory != null) {

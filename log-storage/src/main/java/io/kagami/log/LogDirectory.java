@@ -42,11 +42,38 @@ public interface LogDirectory extends AutoCloseable {
      */
     void createAll(Collection<NewLog> wanted);
 
-    /** Renames to {@code *-delete} and unlinks; open slices stay readable. Absent is fine. */
-    void delete(LogName name);
+    /** What becomes of the files of a detached log. */
+    enum Disposal {
+        /** The directory is renamed to {@code *-delete}, and {@link #removeDeleted} unlinks it. Open slices stay readable. */
+        DELETE,
+        /** The directory is renamed to {@code *-stray} and ignored from then on. This is for logs that nobody asked to delete. */
+        STRAY
+    }
 
-    /** Renames to {@code *-stray} and keeps the files, which are not looked at any more: for logs nobody asked to delete. Absent is fine. */
-    void setAside(LogName name);
+    /**
+     * Closes the log without a flush, and removes it from {@link #logs}. Called by its writer, or when it has none. {@link #disposeDetached}
+     * must follow before a log of this name is created. An absent log is ignored.
+     */
+    void detach(LogName name, Disposal disposal);
+
+    /**
+     * Renames the directories of all detached logs, durably, with a number of fsyncs that does not depend on how many they are.
+     *
+     * @throws StorageFault after all were tried, if one may still have its name at the next start
+     */
+    void disposeDetached();
+
+    /** Deletes one log, durably. */
+    default void delete(LogName name) {
+        detach(name, Disposal.DELETE);
+        disposeDetached();
+    }
+
+    /** Makes one log a stray, durably. */
+    default void setAside(LogName name) {
+        detach(name, Disposal.STRAY);
+        disposeDetached();
+    }
 
     /**
      * Copies the whole batches from the one that contains {@code from} up to those that start below {@code to}, byte for byte, into a file
@@ -71,7 +98,7 @@ public interface LogDirectory extends AutoCloseable {
      */
     void checkpoint();
 
-    /** Removes files of segments that were deleted long enough ago. Called now and then by housekeeping; what fails is tried again. */
+    /** Removes files of deleted logs, and of segments that were deleted long enough ago. Called now and then by housekeeping; what fails is tried again. */
     void removeDeleted();
 
     /** Asks for a force of every log whose {@code flush.ms} is over, and does not wait for it. Any thread. */

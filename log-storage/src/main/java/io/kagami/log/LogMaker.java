@@ -49,6 +49,17 @@ final class LogMaker {
 
     /** See {@link LogDirectory#createAll}. */
     void createAll(Collection<NewLog> wanted) {
+        try {
+            directory
+                    .offsets()
+                    .forget(wanted.stream()
+                            .map(NewLog::name)
+                            .filter(name -> !logs.containsKey(name))
+                            .toList());
+        } catch (IOException e) {
+            notCreated(wanted.size() + " logs", e);
+            return;
+        }
         Map<LogName, SegmentedLog> made = new ConcurrentHashMap<>();
         RecoveryLoop.forEach(RecoveryLoop.DISK_THREADS, wanted, log -> makeOrNone(log)
                 .ifPresent(fresh -> made.put(log.name(), fresh)));

@@ -4,6 +4,7 @@ import io.kagami.log.disk.Disk;
 import io.kagami.log.segment.SegmentList;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -128,24 +129,28 @@ final class OffsetFiles implements RecoveryPoint.Written {
         }
     }
 
-    /** A log created later under the same name must not inherit anything. */
-    synchronized void forget(LogName name) throws IOException {
-        if (recoveryPoints.remove(name) != null) {
-            write(RECOVERY_POINTS, recoveryPoints);
+    /**
+     * Durably removes the entries of these logs, so that later logs of the same names inherit nothing. Each file is rewritten at most once.
+     * Entries that could not be removed from a file stay in memory too, so the next call tries again.
+     */
+    synchronized void forget(Collection<LogName> names) throws IOException {
+        names.forEach(unbrokenWhenLoaded::remove);
+        recoveryPoints = without(names, RECOVERY_POINTS, recoveryPoints);
+        startOffsets = without(names, START_OFFSETS, startOffsets);
+        cleanedOffsets = without(names, CLEANED_OFFSETS, cleanedOffsets);
+        unbrokenOffsets = without(names, UNBROKEN_OFFSETS, unbrokenOffsets);
+        abortedCounts = without(names, ABORTED_COUNTS, abortedCounts);
+    }
+
+    private Map<LogName, Long> without(Collection<LogName> names, String file, Map<LogName, Long> offsets)
+            throws IOException {
+        if (names.stream().noneMatch(offsets::containsKey)) {
+            return offsets;
         }
-        if (startOffsets.remove(name) != null) {
-            write(START_OFFSETS, startOffsets);
-        }
-        if (cleanedOffsets.remove(name) != null) {
-            write(CLEANED_OFFSETS, cleanedOffsets);
-        }
-        if (unbrokenOffsets.remove(name) != null) {
-            write(UNBROKEN_OFFSETS, unbrokenOffsets);
-        }
-        if (abortedCounts.remove(name) != null) {
-            write(ABORTED_COUNTS, abortedCounts);
-        }
-        unbrokenWhenLoaded.remove(name);
+        Map<LogName, Long> rest = new HashMap<>(offsets);
+        names.forEach(rest::remove);
+        write(file, rest);
+        return rest;
     }
 
     /** Writes what has changed; what a log that is offline left behind stays as it is. */

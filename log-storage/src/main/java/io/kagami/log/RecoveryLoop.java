@@ -2,6 +2,7 @@ package io.kagami.log;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,11 +13,15 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 
 /** The threads {@code recovery-N} that open and close many logs at once; they live as long as that takes. */
 final class RecoveryLoop implements AutoCloseable {
     /** For work that is all waiting for the disk: forces of different files that are under way together share commits of its journal. */
     static final int DISK_THREADS = 8;
+
+    private static final long POLL_MS = 100;
 
     private final ExecutorService threads;
 
@@ -44,22 +49,25 @@ final class RecoveryLoop implements AutoCloseable {
     }
 
     /**
-     * Does the task for each, all at once, and returns when all are done or the time is over; those that are not are left behind.
+     * Does the task for each, all at once, and returns when all are done. One whose progress stands still for that long is left behind.
      *
      * @return what went wrong, by what it went wrong with
      */
-    static <T> Map<T, Throwable> forEachWithin(int seconds, Collection<T> all, Consumer<T> task) {
+    static <T> Map<T, Throwable> forEachWhileProgressing(
+            int seconds, ToLongFunction<T> progress, Collection<T> all, Consumer<T> task) {
         Map<T, Throwable> failed = new LinkedHashMap<>();
         if (all.isEmpty()) {
             return failed;
         }
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+        long startNanos = System.nanoTime();
         try (RecoveryLoop loop = new RecoveryLoop(all.size())) {
             Map<T, Future<?>> results = new LinkedHashMap<>();
             all.forEach(each -> results.put(each, loop.threads.submit(() -> task.accept(each))));
+            Map<T, Long> initial = new HashMap<>();
+            all.forEach(each -> initial.put(each, progress.applyAsLong(each)));
             results.forEach((each, result) -> {
                 try {
-                    result.get(Math.max(0, end - System.nanoTime()), TimeUnit.NANOSECONDS);
+                    await(result, seconds, () -> progress.applyAsLong(each), initial.get(each), startNanos);
                 } catch (ExecutionException e) {
                     failed.put(each, e.getCause());
                 } catch (TimeoutException e) {
@@ -71,6 +79,26 @@ final class RecoveryLoop implements AutoCloseable {
             });
         }
         return failed;
+    }
+
+    private static void await(Future<?> result, int seconds, LongSupplier progress, long initial, long startNanos)
+            throws ExecutionException, TimeoutException, InterruptedException {
+        long seen = initial;
+        long seenNanos = startNanos;
+        while (true) {
+            try {
+                result.get(POLL_MS, TimeUnit.MILLISECONDS);
+                return;
+            } catch (TimeoutException e) {
+                long now = progress.getAsLong();
+                if (now != seen) {
+                    seen = now;
+                    seenNanos = System.nanoTime();
+                } else if (System.nanoTime() - seenNanos >= TimeUnit.SECONDS.toNanos(seconds)) {
+                    throw e;
+                }
+            }
+        }
     }
 
     private <T> void run(Collection<T> all, Consumer<T> task) {

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +32,9 @@ final class RemovedSegments {
 
     /** The same where descriptors are scarce. */
     private static final int OPEN_CROWDED_MAX = 50;
+
+    /** A sweep begins no further directory after this time, so that a large deletion delays no checkpoint, start or shutdown. */
+    private static final long SWEEP_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(750);
 
     private record Doomed(Disk disk, Path directory, long baseOffset, Pause kept) {}
 
@@ -94,11 +98,21 @@ final class RemovedSegments {
         }
         unread.forEach(RemovedSegments::release);
         due.forEach(this::remove);
+        removeDirectories();
+    }
+
+    private void removeDirectories() {
         Map<Path, Disk> whole;
         synchronized (this) {
-            whole = Map.copyOf(directories);
+            whole = new LinkedHashMap<>(directories);
         }
-        whole.forEach(this::remove);
+        long startNanos = System.nanoTime();
+        for (Map.Entry<Path, Disk> next : whole.entrySet()) {
+            remove(next.getKey(), next.getValue());
+            if (System.nanoTime() - startNanos > SWEEP_NANOS_MAX) {
+                return;
+            }
+        }
     }
 
     private void remove(Path directory, Disk disk) {
@@ -108,6 +122,10 @@ final class RemovedSegments {
                 directories.remove(directory);
             }
         } catch (IOException e) {
+            synchronized (this) {
+                directories.remove(directory); // It goes last, so that it cannot use up every sweep.
+                directories.put(directory, disk);
+            }
             LOG.atWarn()
                     .addKeyValue("directory", directory)
                     .setCause(e)

@@ -557,6 +557,13 @@ final class SegmentedLog implements PartitionLog {
         }
     }
 
+    /** Returns when no flush is running. After {@link #release}, no further one touches a file. */
+    void awaitFlush() {
+        synchronized (recovery) {
+            assert offline();
+        }
+    }
+
     /** All bytes below are on disk. Any thread. */
     long recoveryPoint() {
         return recovery.point();

@@ -68,7 +68,7 @@ final class SwapRecovery {
     /** Offset behind the last batch; -1 when the file is not whole. */
     private long endOf(Path swap, long base) throws IOException {
         try (DiskFile file = disk.open(swap)) {
-            BatchScan scan = new BatchScan(file.channel(), 0, file.size());
+            BatchScan scan = new BatchScan(file::read, 0, file.size());
             long end = base;
             while (scan.next()) {
                 if (!scan.crcValid()) {

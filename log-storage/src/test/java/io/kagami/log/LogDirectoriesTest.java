@@ -105,7 +105,9 @@ class LogDirectoriesTest {
         logs.delete(name(1));
         logs.delete(name(3));
         logs.create(name(9), ID, LogOptions.DEFAULT);
-        assertThat(logsIn(b)).containsExactly("t-9");
+        assertThat(logs.rootOf(name(9))).contains(b);
+        logs.removeDeleted();
+        await().untilAsserted(() -> assertThat(logsIn(b)).containsExactly("t-9"));
     }
 
     private void createTogether(int logsWanted) {

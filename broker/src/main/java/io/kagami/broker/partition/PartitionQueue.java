@@ -3,7 +3,9 @@ package io.kagami.broker.partition;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 
 /**
  * The tasks of one partition, which run one at a time and in order. Partitions take turns on a {@link PartitionLoop}, so a long queue
@@ -43,6 +45,25 @@ final class PartitionQueue implements Executor {
     @Override
     public void execute(Runnable task) {
         enqueue(loop.admit(task));
+    }
+
+    /** Queues a task, and completes with its outcome. */
+    CompletableFuture<Void> submit(Runnable task) {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        try {
+            execute(() -> {
+                try {
+                    task.run();
+                    done.complete(null);
+                } catch (RuntimeException | Error e) {
+                    done.completeExceptionally(e);
+                    throw e;
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            done.completeExceptionally(e);
+        }
+        return done;
     }
 
     /** Queues a client's task. Returns false if the loop has too many or is closed. */

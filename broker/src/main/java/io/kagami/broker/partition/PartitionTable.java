@@ -3,7 +3,6 @@ package io.kagami.broker.partition;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.ClusterState;
-import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationChange.Failure;
 import io.kagami.broker.core.cluster.ReplicationPolicy;
@@ -53,6 +52,7 @@ public final class PartitionTable implements Partitions {
     private record Tables(Map<LogName, LocalPartition> byName, Map<Key, LocalPartition> byId) {}
 
     private final LogDirectory directory;
+    private final LogRemoval removal;
     private final PartitionLoops loops;
     private final BiFunction<String, Map<String, String>, LogOptions> logOptions;
     private final Supplier<Map<String, String>> topicDefaults;
@@ -86,6 +86,7 @@ public final class PartitionTable implements Partitions {
             LocalNode node) {
         this.node = node;
         this.directory = directory;
+        this.removal = new LogRemoval(directory);
         this.loops = loops;
         this.logOptions = logOptions;
         this.topicDefaults = topicDefaults;
@@ -157,7 +158,7 @@ public final class PartitionTable implements Partitions {
         boolean starting = first;
         if (first) {
             first = false;
-            setAsideStrangers(after);
+            removal.removeUnassigned(after, hosted(after));
         }
         List<TopicChange> changes = TopicChange.between(before, after);
         List<CompletableFuture<Void>> work = new ArrayList<>();
@@ -170,9 +171,7 @@ public final class PartitionTable implements Partitions {
         }
         if (!gone.isEmpty()) {
             publish(Map.of(), gone);
-            gone.values().forEach(each -> work.add(onLoop(each, () -> delete(each))));
-            await(work);
-            work.clear();
+            removal.delete(List.copyOf(gone.values()));
         }
         Set<LogName> lost = starting && !after.brokers().singleNode() ? missingLogs(after) : Set.of();
         List<TopicImage> changed = changes.stream()
@@ -277,16 +276,6 @@ public final class PartitionTable implements Partitions {
         }
     }
 
-    private void delete(LocalPartition partition) {
-        partition.markDeleted();
-        try {
-            directory.delete(new LogName(partition.topic(), partition.partition()));
-            LOG.info("deleted the log of {}", partition);
-        } catch (StorageFault e) {
-            LOG.error("the log of the deleted partition {} cannot be removed: {}", partition, e.getMessage(), e);
-        }
-    }
-
     /**
      * Follows no further change, and waits for the one that is being followed; the partitions stay. To be called before the loops end: what
      * the metadata takes up later is followed at the next start.
@@ -322,7 +311,7 @@ public final class PartitionTable implements Partitions {
             if (existing == null) {
                 PartitionQueue loop =
                         new PartitionQueue(loops.assign(directory.rootOf(new LogName(topic.name(), number))));
-                work.add(run(loop, () -> {
+                work.add(loop.submit(() -> {
                     LocalPartition created = open(topic, number, loop, rules, starting);
                     created.follow(topic, minIsr, rules);
                     place(created);
@@ -453,59 +442,13 @@ public final class PartitionTable implements Partitions {
         return new LeaderEpochRaised(partition.topicId(), partition.partition(), partition.leaderEpoch() + 1);
     }
 
-    /**
-     * Logs that the metadata does not know are kept under another name. Those that were deleted or reassigned while this node of a cluster
-     * was down are deleted.
-     */
-    private void setAsideStrangers(ClusterImage image) {
-        Set<LogName> known = hosted(image);
-        for (PartitionLog log : List.copyOf(directory.logs())) {
-            try {
-                if (log.offline()) {
-                    continue;
-                }
-                Uuid id = fromJava(log.topicId());
-                boolean reassigned = !known.contains(log.name())
-                        && image.partition(new PartitionId(id, log.name().partition()))
-                                .isPresent();
-                if (!image.brokers().singleNode()
-                        && (reassigned || image.retired().containsKey(id))) {
-                    directory.delete(log.name());
-                    LOG.info("Deleted the log of {}, which this broker no longer hosts", log.name());
-                } else if (!known.contains(log.name())) {
-                    setAside(log.name(), "is of no topic that the metadata knows");
-                }
-            } catch (StorageFault e) {
-                LOG.error("the unknown log {} cannot be set aside: {}", log.name(), e.getMessage(), e);
-            }
-        }
-    }
-
     private void setAside(LogName name, String why) {
         LOG.warn("the log directory {} {}; it is renamed to *-stray and not used", name, why);
         directory.setAside(name);
     }
 
     private static CompletableFuture<Void> onLoop(LocalPartition partition, Runnable task) {
-        return run(partition.owner(), task);
-    }
-
-    private static CompletableFuture<Void> run(PartitionQueue loop, Runnable task) {
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        try {
-            loop.execute(() -> {
-                try {
-                    task.run();
-                    done.complete(null);
-                } catch (RuntimeException | Error e) {
-                    done.completeExceptionally(e);
-                    throw e;
-                }
-            });
-        } catch (RejectedExecutionException e) {
-            done.completeExceptionally(e);
-        }
-        return done;
+        return partition.owner().submit(task);
     }
 
     private static void await(List<CompletableFuture<Void>> work) {

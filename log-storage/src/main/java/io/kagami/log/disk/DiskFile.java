@@ -16,6 +16,11 @@ public interface DiskFile extends Closeable {
 
     long size() throws IOException;
 
+    /** A positional read, as {@link FileChannel#read(ByteBuffer, long)}. Any thread. */
+    default int read(ByteBuffer target, long position) throws IOException {
+        return channel().read(target, position);
+    }
+
     /** Writes all bytes between position and limit at a byte position of the file, or throws. */
     void write(ByteBuffer source, long position) throws IOException;
 

@@ -22,7 +22,7 @@ public final class BatchScan {
     private static final int LARGE_BATCH_BYTES = 8 * 1024;
     private static final int CRC_CHUNK_BYTES = 64 * 1024;
 
-    private final FileChannel channel;
+    private final Source source;
     private final long limit;
     private final ByteBuffer window;
     private long windowStart;
@@ -38,15 +38,24 @@ public final class BatchScan {
      * @param limit end of the bytes that may be read, exclusive
      * @param window working memory of at least 256 bytes, used until the scan ends
      */
-    public BatchScan(FileChannel channel, long from, long limit, ByteBuffer window) {
-        this.channel = channel;
+    public BatchScan(Source source, long from, long limit, ByteBuffer window) {
+        this.source = source;
         this.position = from;
         this.limit = limit;
         this.window = window;
     }
 
     public BatchScan(FileChannel channel, long from, long limit) {
-        this(channel, from, limit, ByteBuffer.allocateDirect(WINDOW_BYTES));
+        this(channel::read, from, limit);
+    }
+
+    public BatchScan(Source source, long from, long limit) {
+        this(source, from, limit, ByteBuffer.allocateDirect(WINDOW_BYTES));
+    }
+
+    /** Positional reads of a file. */
+    public interface Source {
+        int read(ByteBuffer target, long position) throws IOException;
     }
 
     /** Moves to the next whole batch; false at the end, at a torn batch and at a {@link #fault()}. */
@@ -144,7 +153,7 @@ public final class BatchScan {
         long end = position + size;
         while (from < end) {
             crcChunk.clear().limit((int) Math.min(CRC_CHUNK_BYTES, end - from));
-            int read = channel.read(crcChunk, from);
+            int read = source.read(crcChunk, from);
             if (read <= 0) {
                 return false;
             }
@@ -164,7 +173,7 @@ public final class BatchScan {
         window.clear().limit((int) Math.min(ahead, limit - from));
         long read = from;
         while (window.hasRemaining()) {
-            int n = channel.read(window, read);
+            int n = source.read(window, read);
             if (n <= 0) {
                 break;
             }

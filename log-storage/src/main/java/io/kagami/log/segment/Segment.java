@@ -408,7 +408,7 @@ public final class Segment {
     private BatchScan scanFrom(int entry, int fallback, int limit, ByteBuffer window) throws IOException {
         int from = entry < 0 ? fallback : offsets.position(entry);
         if (from > fallback && from < limit) {
-            BatchScan scan = new BatchScan(log.channel(), from, limit, window);
+            BatchScan scan = new BatchScan(log::read, from, limit, window);
             if (scan.next() && scan.lastOffset() == offsets.offset(entry)) {
                 scan.again();
                 return scan;
@@ -421,7 +421,7 @@ public final class Segment {
                                 + " rebuilt, remove its file while the broker is stopped");
             }
         }
-        return new BatchScan(log.channel(), fallback, limit, window);
+        return new BatchScan(log::read, fallback, limit, window);
     }
 
     /** Finds the first batch at or above {@code fromOffset} whose largest timestamp is not below {@code timestampMs}; null if none. */

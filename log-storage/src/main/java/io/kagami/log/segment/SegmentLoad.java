@@ -74,7 +74,7 @@ public final class SegmentLoad {
 
     private Loaded scan(Segment segment, long nextOffset, Mode mode) throws IOException {
         long fileBytes = segment.log().size();
-        BatchScan scan = new BatchScan(segment.channel(), 0, Math.min(fileBytes, Integer.MAX_VALUE));
+        BatchScan scan = new BatchScan(segment.log()::read, 0, Math.min(fileBytes, Integer.MAX_VALUE));
         IndexCheck check = new IndexCheck(segment);
         List<Aborted> aborted = new ArrayList<>();
         long end = nextOffset;
@@ -135,7 +135,7 @@ public final class SegmentLoad {
         Segment.deleteIndexes(disk, directory, old.baseOffset());
         Segment segment = Segment.open(disk, directory, old.baseOffset(), settings, true, nowMs);
         try {
-            BatchScan scan = new BatchScan(segment.channel(), 0, valid);
+            BatchScan scan = new BatchScan(segment.log()::read, 0, valid);
             while (scan.next()) {
                 segment.note(
                         scan.baseOffset(),

@@ -61,7 +61,7 @@ public final class TrustedLoad {
             boolean empty = offsets.count() == 0 && times.count() == 0;
             return empty ? new Loaded(segment, nextOffset, -1, -1) : null;
         }
-        BatchScan first = new BatchScan(segment.channel(), 0, bytes, window);
+        BatchScan first = new BatchScan(segment.log()::read, 0, bytes, window);
         if (!first.next() || first.baseOffset() < nextOffset) {
             return null;
         }
@@ -72,7 +72,7 @@ public final class TrustedLoad {
         if (latest == null || from < 0 || from >= bytes) {
             return null;
         }
-        BatchScan tail = new BatchScan(segment.channel(), from, bytes, window);
+        BatchScan tail = new BatchScan(segment.log()::read, from, bytes, window);
         long end = -1;
         long lastBatch = -1;
         int epoch = -1;
@@ -107,7 +107,7 @@ public final class TrustedLoad {
         if (from < 0 || from >= bytes) {
             return null;
         }
-        BatchScan scan = new BatchScan(segment.channel(), from, bytes, window);
+        BatchScan scan = new BatchScan(segment.log()::read, from, bytes, window);
         while (scan.next() && scan.lastOffset() <= offset) {
             if (scan.lastOffset() == offset && scan.maxTimestamp() == times.timestamp(entry)) {
                 return new TimeMark(scan.maxTimestamp(), scan.baseOffset(), offset);

@@ -1,0 +1,132 @@
+package io.kagami.log.disk;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.List;
+
+/** A disk whose calls a {@link DiskWatch} sees. It does not see what is read directly from {@link DiskFile#channel}. */
+public final class WatchedDisk implements Disk {
+    private final Disk disk;
+    private final DiskWatch watch;
+
+    private interface Action {
+        void run() throws IOException;
+    }
+
+    public WatchedDisk(Disk disk, DiskWatch watch) {
+        this.disk = disk;
+        this.watch = watch;
+    }
+
+    private void run(String operation, Path path, Action action) throws IOException {
+        watch.call(operation, path, () -> {
+            action.run();
+            return null;
+        });
+    }
+
+    @Override
+    public DiskFile open(Path file) throws IOException {
+        return new WatchedFile(watch.call("open", file, () -> disk.open(file)));
+    }
+
+    @Override
+    public boolean exists(Path path) {
+        return watch.call("stat", path, () -> disk.exists(path));
+    }
+
+    @Override
+    public long size(Path file) throws IOException {
+        return watch.call("stat", file, () -> disk.size(file));
+    }
+
+    @Override
+    public long modifiedMs(Path file) throws IOException {
+        return watch.call("stat", file, () -> disk.modifiedMs(file));
+    }
+
+    @Override
+    public List<Path> list(Path directory) throws IOException {
+        return watch.call("listing", directory, () -> disk.list(directory));
+    }
+
+    @Override
+    public void createDirectory(Path directory) throws IOException {
+        run("mkdir", directory, () -> disk.createDirectory(directory));
+    }
+
+    @Override
+    public void rename(Path from, Path to) throws IOException {
+        run("rename", from, () -> disk.rename(from, to));
+    }
+
+    @Override
+    public boolean delete(Path path) throws IOException {
+        return watch.call("unlink", path, () -> disk.delete(path));
+    }
+
+    @Override
+    public void forceDirectory(Path directory) throws IOException {
+        run("fsync", directory, () -> disk.forceDirectory(directory));
+    }
+
+    @Override
+    public double crowding() {
+        return disk.crowding();
+    }
+
+    @Override
+    public byte[] readAll(Path file, int bytesMax) throws IOException {
+        return watch.call("read", file, () -> disk.readAll(file, bytesMax));
+    }
+
+    private final class WatchedFile implements DiskFile {
+        private final DiskFile file;
+
+        WatchedFile(DiskFile file) {
+            this.file = file;
+        }
+
+        @Override
+        public Path path() {
+            return file.path();
+        }
+
+        @Override
+        public FileChannel channel() {
+            return file.channel();
+        }
+
+        @Override
+        public long size() throws IOException {
+            return watch.call("stat", path(), file::size);
+        }
+
+        @Override
+        public int read(ByteBuffer target, long position) throws IOException {
+            return watch.call("read", path(), () -> file.read(target, position));
+        }
+
+        @Override
+        public void write(ByteBuffer source, long position) throws IOException {
+            run("write", path(), () -> file.write(source, position));
+        }
+
+        @Override
+        public void truncate(long size) throws IOException {
+            run("truncation", path(), () -> file.truncate(size));
+        }
+
+        @Override
+        public void force() throws IOException {
+            run("fsync", path(), file::force);
+        }
+
+        @Override
+        public void close() throws IOException {
+            run("close", path(), file::close);
+        }
+    }
+}
