@@ -6,6 +6,7 @@ import io.kagami.raft.core.Decoder;
 import io.kagami.raft.core.HardState;
 import io.kagami.raft.core.Member;
 import io.kagami.raft.core.Membership;
+import io.kagami.raft.core.Succession;
 import io.kagami.raft.group.AppliedLog;
 import io.kagami.raft.group.Discovery;
 import io.kagami.raft.group.Feed;
@@ -104,6 +105,7 @@ public final class Replica {
     /** Loads the store. On return, a sole voter leads and has applied its whole log. */
     public void start() {
         RaftStore.Stored stored = seating.load();
+        QuorumRecovery.requireFinished(stored);
         if (stored.hardState().seat() != null) {
             enter(stored);
         }
@@ -136,7 +138,11 @@ public final class Replica {
         return needed ? handover.begin() : CompletableFuture.completedFuture(null);
     }
 
-    /** Drops malformed bytes with a warning. */
+    /**
+     * Drops malformed bytes with a warning.
+     *
+     * @throws Superseded if the message shows that this node's group has been replaced
+     */
     public void receive(byte[] message) {
         Envelope envelope;
         try {
@@ -149,8 +155,20 @@ public final class Replica {
         String conflict = links.conflict(envelope);
         if (conflict.isEmpty()) {
             links.heard(sender);
-        } else if (envelope.message() instanceof Message.Status) {
+        } else if (envelope.message() instanceof Message.Status status) {
+            if (state.seat() != null
+                    && status.founders() != null
+                    && Succession.supersedes(status.founders(), state.seat().founders())) {
+                throw new Superseded(config.self(), sender, status.founders());
+            }
             discovery.refused(conflict);
+        } else if (state.seat() != null && Succession.recovered(state.seat().founders())) {
+            log.dropped("Node " + sender.id() + " at " + sender.address() + " does not belong to the recovered cluster."
+                    + " Stop it, and start it with empty directories unless it was named as a survivor.");
+            if (!(envelope.message() instanceof Message.Probe)) {
+                // An old majority has a leader and sends no probes.
+                links.send(sender.address(), status(null));
+            }
         } else {
             log.dropped(conflict);
         }
