@@ -25,7 +25,7 @@ final class ReplicaFetchers {
             PartitionImage image = replica.role().image();
             if (image.leader() != PartitionImage.NO_LEADER
                     && image.leader() != context.self()
-                    && image.mirroring().settled(context.self())) {
+                    && image.settled(context.self())) {
                 int index = Math.floorMod(
                         31 * replica.topic().hashCode() + replica.partition(),
                         context.config().fetchers());

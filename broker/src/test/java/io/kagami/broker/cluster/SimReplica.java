@@ -106,7 +106,7 @@ final class SimReplica {
     }
 
     boolean settled() {
-        return image.mirroring().settled(broker.id);
+        return image.settled(broker.id);
     }
 
     LocalReplica describe() {

@@ -4,10 +4,12 @@ import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnregistered;
+import io.kagami.broker.core.cluster.ReplicationChange.DirectoriesStamped;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
 import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
 import io.kagami.broker.core.cluster.ReplicationChange.LogEndsReported;
 import io.kagami.broker.core.cluster.ReplicationChange.LogsTruncated;
+import io.kagami.broker.core.cluster.ReplicationChange.LostLogsDiscarded;
 import io.kagami.broker.core.cluster.ReplicationChange.MirrorsReleased;
 import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
 import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
@@ -44,7 +46,7 @@ final class Assignments {
         if (record instanceof BrokerRegistered r) {
             int id = r.registration().id();
             boolean clean = r.cleanEpoch() >= 0 && r.cleanEpoch() == brokers.epoch(id);
-            brokers = brokers.with(new BrokerImage(r.registration(), index, true));
+            brokers = brokers.register(r.registration(), index);
             changeAll(partition -> partition.restarted(id, clean));
         } else if (record instanceof BrokerFenced r) {
             fence(r.broker(), true);
@@ -62,6 +64,12 @@ final class Assignments {
                     .forEach(each -> change(
                             each.id(),
                             partition -> partition.reportLogEnd(r.broker(), each.leaderEpoch(), each.end())));
+        } else if (record instanceof DirectoriesStamped r) {
+            brokers = brokers.with(brokers.node(r.broker()).orElseThrow().withStamps(r.stamps()));
+        } else if (record instanceof LostLogsDiscarded r) {
+            r.discards()
+                    .forEach(each -> change(
+                            each.id(), partition -> partition.discardLost(r.broker(), each.partitionEpoch(), index)));
         } else if (record instanceof LeadersElected r) {
             r.partitions()
                     .forEach(id -> change(

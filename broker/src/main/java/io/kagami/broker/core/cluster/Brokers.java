@@ -3,9 +3,11 @@ package io.kagami.broker.core.cluster;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.apache.kafka.common.Uuid;
 
 /** The registered nodes. Immutable; all lists are ordered by node id. */
 public final class Brokers {
@@ -73,6 +75,23 @@ public final class Brokers {
     /** False during a rolling upgrade, while some node cannot run mirrors together with others. */
     public boolean mirrorsReplicate() {
         return metadataVersion > Registration.VERSION_2;
+    }
+
+    /** Whether every node has metadata version 5, in which the metadata records lost replicas and the stamps of log directories. */
+    public boolean tracksDamage() {
+        return metadataVersion > Registration.VERSION_4;
+    }
+
+    /** Whether the broker is active or about to become so. */
+    boolean hasReturned(int id) {
+        return isActive(id) || (isBroker(id) && nodes.get(id).starting());
+    }
+
+    /** The stamps describe the node's log directories, so they outlive its registrations. */
+    Brokers register(Registration node, long epoch) {
+        Map<Uuid, Long> stamps = node(node.id()).map(BrokerImage::stamps).orElse(Map.of());
+        boolean tracked = with(new BrokerImage(node, epoch, true)).tracksDamage();
+        return with(new BrokerImage(node, epoch, true, tracked, stamps));
     }
 
     Brokers with(BrokerImage node) {

@@ -11,8 +11,10 @@ import org.apache.kafka.common.Uuid;
 
 /** A whole {@link ClusterState} as bytes: {@code int16 version | fields}; sorted, so that equal states give equal bytes. */
 public final class ClusterSnapshot {
-    private static final short VERSION = 9;
-    /** Has no {@link Mirroring}. It is still written while a cluster has nodes that cannot read a later one. */
+    private static final short VERSION = 10;
+    /** Has no directory stamps and no lost replicas. It is still written while a cluster has nodes that cannot read a later one. */
+    private static final short VERSION_9 = 9;
+    /** Has no {@link Mirroring} either, and is written for the same reason. */
     private static final short VERSION_8 = 8;
     /** Has no brokers and no assignments. */
     private static final short VERSION_7 = 7;
@@ -34,7 +36,7 @@ public final class ClusterSnapshot {
 
     public static byte[] encode(ClusterState state) {
         ByteWriter out = new ByteWriter();
-        short version = state.brokers().singleNode() || state.brokers().mirrorsReplicate() ? VERSION : VERSION_8;
+        short version = versionFor(state.brokers());
         out.int16(version).int64(state.index()).string(state.clusterId()).int64(state.nextProducerId());
         out.list(sorted(state.topics()), e -> write(out, e.getValue(), version));
         out.list(sorted(state.mirrors()), e -> out.string(e.getValue().name())
@@ -49,8 +51,15 @@ public final class ClusterSnapshot {
         out.list(sorted(state.groupConfigs()), e -> out.string(e.getKey()).strings(e.getValue()));
         out.list(sorted(state.subscriptions()), e -> out.string(e.getKey()).strings(e.getValue()));
         SecurityCodec.writeState(out, state.security());
-        ReplicationCodec.write(out, state.brokers());
+        ReplicationCodec.write(out, state.brokers(), version >= VERSION);
         return out.toBytes();
+    }
+
+    private static short versionFor(Brokers brokers) {
+        if (brokers.tracksDamage()) {
+            return VERSION;
+        }
+        return brokers.singleNode() || brokers.mirrorsReplicate() ? VERSION_9 : VERSION_8;
     }
 
     /** @throws IllegalStateException when the bytes are no snapshot that this program knows */
@@ -94,7 +103,7 @@ public final class ClusterSnapshot {
                     groupConfigs,
                     subscriptions,
                     version >= VERSION_7 ? SecurityCodec.readState(in) : SecurityState.EMPTY,
-                    version >= VERSION_8 ? ReplicationCodec.readBrokers(in) : Brokers.NONE,
+                    version >= VERSION_8 ? ReplicationCodec.readBrokers(in, version >= VERSION) : Brokers.NONE,
                     nextProducerId,
                     producerIdsPassed,
                     retired);
@@ -114,8 +123,8 @@ public final class ClusterSnapshot {
         out.uuid(topic.sourceTopicId()).int64(topic.desiredIndex());
         ClusterRecordCodec.write(out, topic.permits());
         out.list(topic.partitionImages(), partition -> {
-            ReplicationCodec.write(out, partition);
-            if (version >= VERSION) {
+            ReplicationCodec.write(out, partition, version >= VERSION);
+            if (version >= VERSION_9) {
                 ReplicationCodec.write(out, partition.mirroring());
             }
         });
@@ -137,7 +146,7 @@ public final class ClusterSnapshot {
             return topic;
         }
         Mirroring initial = topic.partition(0).mirroring();
-        return topic.withPartitions(in.list(() -> ReplicationCodec.readPartition(in)
-                .with(version >= VERSION ? ReplicationCodec.readMirroring(in) : initial)));
+        return topic.withPartitions(in.list(() -> ReplicationCodec.readPartition(in, version >= VERSION)
+                .with(version >= VERSION_9 ? ReplicationCodec.readMirroring(in) : initial)));
     }
 }

@@ -21,9 +21,6 @@ import java.util.function.IntPredicate;
  * stands still while the ISR is below its minimum.
  */
 final class PartitionChange {
-    private static final Comparator<LogEnd> COMPLETENESS =
-            Comparator.comparingInt(LogEnd::epoch).thenComparingLong(LogEnd::offset);
-
     private final PartitionImage before;
     private final Brokers brokers;
     private final ReplicationPolicy policy;
@@ -35,11 +32,14 @@ final class PartitionChange {
     private List<Integer> elr;
     private List<Integer> lastKnownElr;
     private List<Integer> offline;
+    private List<Integer> lastRemoved;
+    private List<Integer> lost;
     private Mirroring mirroring;
     private int leader;
     private boolean elected;
     private boolean bumped;
-    private boolean uncleanAllowed;
+    private boolean uncleanRequested;
+    private boolean lossy;
 
     /** @param brokers as they are after the record */
     PartitionChange(PartitionImage before, Brokers brokers, ReplicationPolicy policy) {
@@ -53,10 +53,11 @@ final class PartitionChange {
         this.elr = before.elr();
         this.lastKnownElr = before.lastKnownElr();
         this.offline = before.offline();
+        this.lastRemoved = before.lastRemoved();
+        this.lost = before.lost();
         this.logEnds = new HashMap<>(before.logEnds());
         this.mirroring = before.mirroring();
         this.leader = before.leader();
-        this.uncleanAllowed = policy.uncleanElection();
     }
 
     /** The broker has started again. It reports replicas that are still offline before it is unfenced. */
@@ -68,7 +69,14 @@ final class PartitionChange {
     }
 
     void failed(int broker, Failure failure) {
-        if (!replicas.contains(broker) || brokers.singleNode()) {
+        if (!replicas.contains(broker)) {
+            return;
+        }
+        boolean tracksLoss = failure == Failure.LOST && brokers.tracksDamage();
+        if (brokers.singleNode()) {
+            // A new leader epoch tells consumers that offsets are reused. A mirror fetches the same records again.
+            lossy |= tracksLoss;
+            bumped |= tracksLoss && !mirroring.readOnly();
             return;
         }
         List<Integer> one = List.of(broker);
@@ -77,14 +85,28 @@ final class PartitionChange {
             elr = minus(elr, one);
             lastKnownElr = plus(lastKnownElr, one);
         }
+        logEnds.remove(broker);
+        if (tracksLoss) {
+            lastKnownElr = minus(lastKnownElr, one);
+            lastRemoved = lastRemoved.contains(broker) ? List.of() : lastRemoved;
+            lost = plus(lost, one);
+            return;
+        }
         if (failure == Failure.LOST && lastKnownElr.contains(broker)) {
             // The best remaining log can be on any replica.
             lastKnownElr = minus(minus(replicas, isr), elr);
         }
-        logEnds.remove(broker);
         // A new epoch makes the leader forget what the replica acknowledged.
         bumped |= failure == Failure.OFFLINE;
         offline = failure == Failure.OFFLINE ? plus(offline, one) : minus(offline, one);
+    }
+
+    /** The proposal proves that the leader ran with its log after the loss, so the lost logs are not the last copies. */
+    void discardLost(int proposer, int partitionEpoch, long index) {
+        if (leader == proposer && partitionEpoch == before.partitionEpoch()) {
+            mirroring = mirroring.truncate(lost, Truncation.restartAt(0), index);
+            lost = List.of();
+        }
     }
 
     void changeIsr(int proposer, IsrChange change) {
@@ -94,7 +116,10 @@ final class PartitionChange {
         }
         for (Map.Entry<Integer, Long> member : members.entrySet()) {
             int id = member.getKey();
-            boolean eligible = replicas.contains(id) && available(id) && brokers.epoch(id) == member.getValue();
+            boolean eligible = replicas.contains(id)
+                    && available(id)
+                    && !lost.contains(id)
+                    && brokers.epoch(id) == member.getValue();
             if (!eligible && !isr.contains(id)) {
                 return;
             }
@@ -103,7 +128,7 @@ final class PartitionChange {
     }
 
     void reportLogEnd(int broker, int leaderEpoch, LogEnd end) {
-        if (before.awaitsLogEnds() && leaderEpoch == before.leaderEpoch() && lastKnownElr.contains(broker)) {
+        if (before.comparesLogOf(broker, brokers) && leaderEpoch == before.leaderEpoch()) {
             logEnds.put(broker, end);
         }
     }
@@ -116,7 +141,7 @@ final class PartitionChange {
     }
 
     void allowUncleanElection() {
-        uncleanAllowed = true;
+        uncleanRequested = true;
     }
 
     /** {@link ReplicationRules#checkReassignment} has accepted the target. An empty one cancels the reassignment. */
@@ -154,6 +179,11 @@ final class PartitionChange {
         return after.equals(before) ? before : build(before.partitionEpoch() + 1);
     }
 
+    /** After {@link #result}: whether the partition continues with a log that may lack committed records. */
+    boolean lossy() {
+        return lossy;
+    }
+
     private PartitionImage build(int partitionEpoch) {
         int leaderEpoch = before.leaderEpoch() + (elected || bumped ? 1 : 0);
         int electedEpoch = elected ? leaderEpoch : before.electedEpoch();
@@ -169,6 +199,8 @@ final class PartitionChange {
                 elr,
                 lastKnownElr,
                 offline,
+                lastRemoved,
+                lost,
                 logEnds,
                 mirroring);
     }
@@ -192,6 +224,8 @@ final class PartitionChange {
         elr = minus(elr, dropped);
         lastKnownElr = minus(lastKnownElr, dropped);
         offline = minus(offline, dropped);
+        lastRemoved = minus(lastRemoved, dropped);
+        lost = minus(lost, dropped);
         dropped.forEach(logEnds::remove);
         mirroring = mirroring.without(dropped);
         bumped |= !dropped.isEmpty();
@@ -202,10 +236,14 @@ final class PartitionChange {
         if (next.size() >= policy.minIsr(replicas.size() - adding.size())) {
             elr = List.of();
             lastKnownElr = List.of();
+            if (brokers.tracksDamage() && !next.containsAll(isr)) {
+                lastRemoved = minus(isr, next);
+            }
         } else {
             elr = minus(plus(elr, isr), next);
             lastKnownElr = minus(lastKnownElr, next);
         }
+        lastRemoved = minus(lastRemoved, next);
         isr = next;
     }
 
@@ -214,41 +252,74 @@ final class PartitionChange {
             lead(isr.get(0));
             return;
         }
-        Optional<Integer> clean = firstAvailable(elr).or(this::mostComplete);
-        Optional<Integer> unclean = uncleanAllowed ? leastBehind() : Optional.empty();
-        if (clean.isPresent()) {
+        Optional<Integer> clean = firstAvailable(elr)
+                .or(brokers.tracksDamage() ? this::bestOfComparedLogs : this::mostCompleteOfVersion4);
+        Optional<Integer> unclean = uncleanRequested || policy.uncleanElection() ? leastBehind() : Optional.empty();
+        if (clean.isPresent() && !(elr.isEmpty() && lastKnownElr.isEmpty())) {
             replaceIsr(List.of(clean.get()));
             lead(clean.get());
-        } else if (unclean.isPresent()) {
-            // Its log is the truth from now on, so the claims of the others end.
-            isr = List.of(unclean.get());
-            elr = List.of();
-            lastKnownElr = List.of();
-            lead(unclean.get());
+        } else if (clean.isPresent() || unclean.isPresent()) {
+            leadWithLoss(clean.or(() -> unclean).orElseThrow());
         } else if (leader != NO_LEADER) {
             lead(NO_LEADER);
         }
     }
 
+    /** The replica's log is the truth from now on, so the claims of the others end. */
+    private void leadWithLoss(int broker) {
+        List<Integer> one = List.of(broker);
+        if (lost.contains(broker) && (mirroring.readOnly() || mirroring.releasedAtMs() >= 0)) {
+            // An older copy can predate a mirror's truncation, which leader epochs do not reveal.
+            lost = replicas;
+        }
+        lossy = true;
+        isr = one;
+        elr = List.of();
+        lastKnownElr = List.of();
+        lastRemoved = minus(lastRemoved, one);
+        lost = minus(lost, one);
+        lead(broker);
+    }
+
+    private LogComparison comparison() {
+        return new LogComparison(replicas, lastKnownElr, lastRemoved, lost, logEnds);
+    }
+
+    /** Empty while a replica is eligible, or one whose log must be compared has not reported it. */
+    private Optional<Integer> bestOfComparedLogs() {
+        if (!elr.isEmpty()) {
+            return Optional.empty();
+        }
+        List<Integer> required = comparison().required(id -> brokers.hasReturned(id) && !offline.contains(id));
+        return required.size() == 1 || logEnds.keySet().containsAll(required)
+                ? firstAvailable(comparison().best(required))
+                : Optional.empty();
+    }
+
     /** The last known eligible replica with the best log, once no replica is eligible and all of them have reported. */
-    private Optional<Integer> mostComplete() {
+    private Optional<Integer> mostCompleteOfVersion4() {
         if (!elr.isEmpty() || lastKnownElr.size() <= 1) {
             return elr.isEmpty() ? firstAvailable(lastKnownElr) : Optional.empty();
         }
         if (!logEnds.keySet().containsAll(lastKnownElr)) {
             return Optional.empty();
         }
-        LogEnd best = lastKnownElr.stream().map(logEnds::get).max(COMPLETENESS).orElseThrow();
+        LogEnd best = lastKnownElr.stream().map(logEnds::get).max(LogEnd.ORDER).orElseThrow();
         return firstAvailable(replicasThat(id -> best.equals(logEnds.get(id))));
     }
 
     /** The candidate of an unclean election. A last known eligible replica had all committed records until it crashed. */
     private Optional<Integer> leastBehind() {
+        if (brokers.tracksDamage()) {
+            // Only an operator's request elects a lost replica while another one may return.
+            return firstAvailable(
+                    comparison().best(replicasThat(id -> available(id) && (uncleanRequested || !lost.contains(id)))));
+        }
         if (brokers.metadataVersion() <= Registration.VERSION_3) {
             return firstAvailable(replicas);
         }
         return replicasThat(id -> available(id) && logEnds.containsKey(id)).stream()
-                .max(Comparator.comparing(logEnds::get, COMPLETENESS))
+                .max(Comparator.comparing(logEnds::get, LogEnd.ORDER))
                 .or(() -> firstAvailable(lastKnownElr))
                 .or(() -> firstAvailable(replicas));
     }

@@ -1,5 +1,6 @@
 package io.kagami.broker.core.cluster;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
@@ -13,7 +14,9 @@ import java.util.Map;
  * @param elr eligible leader replicas (KIP-966): outside the ISR, but with all committed records
  * @param lastKnownElr replicas that were eligible until they may have lost the end of their log
  * @param offline replicas whose storage has failed
- * @param logEnds what members of {@code lastKnownElr} have reported since the partition lost its leader
+ * @param lastRemoved the replicas that most recently left an ISR which stayed at its minimum, until they rejoin it
+ * @param lost replicas whose log is missing or an older copy. They do not fetch until a leader has had them discard it.
+ * @param logEnds what the replicas have reported since the partition lost its leader
  */
 public record PartitionImage(
         List<Integer> replicas,
@@ -27,12 +30,48 @@ public record PartitionImage(
         List<Integer> elr,
         List<Integer> lastKnownElr,
         List<Integer> offline,
+        List<Integer> lastRemoved,
+        List<Integer> lost,
         Map<Integer, LogEnd> logEnds,
         Mirroring mirroring) {
     public static final int NO_LEADER = -1;
 
-    /** The epoch of a log's last batch, and its end offset. */
-    public record LogEnd(int epoch, long offset) {}
+    /** A leader epoch and its first offset in a log. */
+    public record EpochStart(int epoch, long offset) {}
+
+    /**
+     * The epoch of a log's last batch, and its end offset.
+     *
+     * @param epochs the log's last epochs, newest first; empty before metadata version 5
+     */
+    public record LogEnd(int epoch, long offset, List<EpochStart> epochs) {
+        public static final int EPOCHS_MAX = 8;
+
+        static final Comparator<LogEnd> ORDER =
+                Comparator.comparingInt(LogEnd::epoch).thenComparingLong(LogEnd::offset);
+
+        public LogEnd {
+            epochs = List.copyOf(epochs);
+        }
+
+        public LogEnd(int epoch, long offset) {
+            this(epoch, offset, List.of());
+        }
+
+        /** Whether this log has the other one's records and further ones. Records below the listed epochs are taken to match. */
+        boolean continues(LogEnd other) {
+            if (offset <= other.offset || epoch < other.epoch) {
+                return false;
+            }
+            return other.epoch < 0
+                    || epoch == other.epoch
+                    || epochs.stream()
+                            .filter(start -> start.offset() < other.offset)
+                            .findFirst()
+                            .map(start -> start.epoch() == other.epoch)
+                            .orElse(!epochs.isEmpty());
+        }
+    }
 
     public PartitionImage {
         replicas = List.copyOf(replicas);
@@ -42,6 +81,8 @@ public record PartitionImage(
         elr = List.copyOf(elr);
         lastKnownElr = List.copyOf(lastKnownElr);
         offline = List.copyOf(offline);
+        lastRemoved = List.copyOf(lastRemoved);
+        lost = List.copyOf(lost);
         logEnds = Map.copyOf(logEnds);
     }
 
@@ -58,6 +99,8 @@ public record PartitionImage(
                 leaderEpoch,
                 0,
                 all,
+                List.of(),
+                List.of(),
                 List.of(),
                 List.of(),
                 List.of(),
@@ -88,9 +131,19 @@ public record PartitionImage(
         return replicas.size() - adding.size();
     }
 
-    /** Whether only a comparison of the last known eligible replicas' logs can yield a clean leader. */
-    public boolean awaitsLogEnds() {
-        return leader == NO_LEADER && elr.isEmpty() && lastKnownElr.size() > 1;
+    /** Whether an election would use the replica's log end. */
+    public boolean comparesLogOf(int replica, Brokers brokers) {
+        if (leader != NO_LEADER) {
+            return false;
+        }
+        return brokers.tracksDamage()
+                ? replicas.size() > 1 && replicas.contains(replica)
+                : elr.isEmpty() && lastKnownElr.size() > 1 && lastKnownElr.contains(replica);
+    }
+
+    /** Whether the replica's log may grow. */
+    public boolean settled(int replica) {
+        return mirroring.settled(replica) && !lost.contains(replica);
     }
 
     PartitionImage withLeaderEpoch(int epoch) {
@@ -106,6 +159,8 @@ public record PartitionImage(
                 elr,
                 lastKnownElr,
                 offline,
+                lastRemoved,
+                lost,
                 logEnds,
                 mirroring);
     }
@@ -123,6 +178,8 @@ public record PartitionImage(
                 elr,
                 lastKnownElr,
                 offline,
+                lastRemoved,
+                lost,
                 logEnds,
                 changed);
     }

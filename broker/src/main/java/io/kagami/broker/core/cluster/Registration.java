@@ -24,13 +24,16 @@ public record Registration(
         boolean uncleanElection,
         int version) {
     /** The metadata version of this release. */
-    public static final int VERSION = 4;
+    public static final int VERSION = 5;
 
     /** The first version with registrations and assignments. Its mirrors need a cluster of one node. */
     static final int VERSION_2 = 2;
 
     /** Its unclean elections take the first available replica, however far behind. */
     static final int VERSION_3 = 3;
+
+    /** It has no directory stamps and no lost replicas, and its internal topics need two in-sync replicas. */
+    static final int VERSION_4 = 4;
 
     public record Endpoint(String host, int port) {}
 

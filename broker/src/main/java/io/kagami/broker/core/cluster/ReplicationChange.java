@@ -3,6 +3,7 @@ package io.kagami.broker.core.cluster;
 import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.Uuid;
 
 /**
  * A change of brokers, replicas or leaders. The elections that follow from it are computed when it is applied, so it is atomic. In a record
@@ -43,14 +44,22 @@ public sealed interface ReplicationChange extends ClusterRecord {
         OFFLINE,
         /** The log is usable again after crash recovery. */
         RECOVERED,
-        /** The log was missing and starts empty. */
+        /** The log is missing, or it is an older copy. */
         LOST
     }
 
-    /** Sent for partitions that {@link PartitionImage#awaitsLogEnds await log ends}. */
+    /** Sent for partitions that {@link PartitionImage#comparesLogOf compare} the broker's log. */
     record LogEndsReported(int broker, long brokerEpoch, List<LogEndReport> reports) implements OfBroker {}
 
     record LogEndReport(PartitionId id, int leaderEpoch, LogEnd end) {}
+
+    /** Replaces all stamps of the broker's log directories; see {@link BrokerImage#stamps}. From metadata version 5. */
+    record DirectoriesStamped(int broker, long brokerEpoch, Map<Uuid, Long> stamps) implements OfBroker {}
+
+    /** Proposed by the leader: the {@link PartitionImage#lost lost} replicas empty their logs and copy its log. From metadata version 5. */
+    record LostLogsDiscarded(int broker, long brokerEpoch, List<Discard> discards) implements OfBroker {}
+
+    record Discard(PartitionId id, int partitionEpoch) {}
 
     /** Moves leadership to the preferred replicas, or, if {@code unclean}, gives offline partitions any available replica as leader. */
     record LeadersElected(boolean unclean, List<PartitionId> partitions) implements ReplicationChange {}

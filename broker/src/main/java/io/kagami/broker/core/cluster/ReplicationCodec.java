@@ -1,5 +1,6 @@
 package io.kagami.broker.core.cluster;
 
+import io.kagami.broker.core.cluster.PartitionImage.EpochStart;
 import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
 import io.kagami.broker.core.cluster.Registration.Endpoint;
 import io.kagami.broker.core.cluster.ReplicationChange.AppliedTruncation;
@@ -7,6 +8,8 @@ import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnregistered;
+import io.kagami.broker.core.cluster.ReplicationChange.DirectoriesStamped;
+import io.kagami.broker.core.cluster.ReplicationChange.Discard;
 import io.kagami.broker.core.cluster.ReplicationChange.Failure;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
@@ -14,6 +17,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
 import io.kagami.broker.core.cluster.ReplicationChange.LogEndReport;
 import io.kagami.broker.core.cluster.ReplicationChange.LogEndsReported;
 import io.kagami.broker.core.cluster.ReplicationChange.LogsTruncated;
+import io.kagami.broker.core.cluster.ReplicationChange.LostLogsDiscarded;
 import io.kagami.broker.core.cluster.ReplicationChange.MirrorsReleased;
 import io.kagami.broker.core.cluster.ReplicationChange.OfBroker;
 import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
@@ -28,6 +32,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
 
 /** The bytes of {@link ReplicationChange} records, and of brokers and partitions in a snapshot. */
 final class ReplicationCodec {
@@ -46,12 +51,22 @@ final class ReplicationCodec {
             PartitionsReassigned.class,
             LogsTruncated.class,
             TruncationsApplied.class,
-            MirrorsReleased.class);
+            MirrorsReleased.class,
+            LogEndsReported.class,
+            DirectoriesStamped.class,
+            LostLogsDiscarded.class);
 
     private ReplicationCodec() {}
 
     static short typeOf(ReplicationChange record) {
-        return (short) (FIRST_TYPE + TYPES.indexOf(record.getClass()));
+        Class<?> type = record.getClass();
+        return (short) (FIRST_TYPE + (hasEpochs(record) ? TYPES.lastIndexOf(type) : TYPES.indexOf(type)));
+    }
+
+    /** Log ends with their epochs have a type of their own, which nodes before metadata version 5 cannot read. */
+    private static boolean hasEpochs(ReplicationChange record) {
+        return record instanceof LogEndsReported r
+                && r.reports().stream().anyMatch(each -> !each.end().epochs().isEmpty());
     }
 
     static boolean knows(short type) {
@@ -76,10 +91,14 @@ final class ReplicationCodec {
         } else if (record instanceof ReplicasFailed r) {
             out.string(r.failure().name()).list(r.partitions(), id -> write(out, id));
         } else if (record instanceof LogEndsReported r) {
-            out.list(r.reports(), each -> write(out, each.id())
-                    .int32(each.leaderEpoch())
-                    .int32(each.end().epoch())
-                    .int64(each.end().offset()));
+            boolean withEpochs = hasEpochs(r);
+            out.list(
+                    r.reports(),
+                    each -> write(write(out, each.id()).int32(each.leaderEpoch()), each.end(), withEpochs));
+        } else if (record instanceof DirectoriesStamped r) {
+            writeStamps(out, r.stamps());
+        } else if (record instanceof LostLogsDiscarded r) {
+            out.list(r.discards(), each -> write(out, each.id()).int32(each.partitionEpoch()));
         } else if (record instanceof LeadersElected r) {
             out.int8(r.unclean() ? 1 : 0).list(r.partitions(), id -> write(out, id));
         } else if (record instanceof PartitionsReassigned r) {
@@ -110,11 +129,7 @@ final class ReplicationCodec {
                         in.list(() -> new IsrChange(readId(in), in.int32(), readMap(in, in::int32, in::int64))));
             case 5 ->
                 new ReplicasFailed(in.int32(), in.int64(), Failure.valueOf(in.string()), in.list(() -> readId(in)));
-            case 6 ->
-                new LogEndsReported(
-                        in.int32(),
-                        in.int64(),
-                        in.list(() -> new LogEndReport(readId(in), in.int32(), new LogEnd(in.int32(), in.int64()))));
+            case 6 -> readLogEnds(in, false);
             case 7 -> new LeadersElected(in.int8() != 0, in.list(() -> readId(in)));
             case 8 -> new PartitionsReassigned(in.list(() -> new Reassignment(readId(in), in.list(in::int32))));
             case 9 ->
@@ -126,25 +141,61 @@ final class ReplicationCodec {
                 new TruncationsApplied(
                         in.int32(), in.int64(), in.list(() -> new AppliedTruncation(readId(in), in.int64())));
             case 11 -> new MirrorsReleased(in.list(() -> new Release(readId(in), in.int32(), in.int64(), in.int64())));
+            case 12 -> readLogEnds(in, true);
+            case 13 -> new DirectoriesStamped(in.int32(), in.int64(), readMap(in, in::uuid, in::int64));
+            case 14 ->
+                new LostLogsDiscarded(in.int32(), in.int64(), in.list(() -> new Discard(readId(in), in.int32())));
             default -> throw new IllegalArgumentException("type " + type + " is not a replication record");
         };
     }
 
-    static void write(ByteWriter out, Brokers brokers) {
-        out.list(
-                brokers.nodes(),
-                node -> write(out, node.registration()).int64(node.epoch()).int8(node.fenced() ? 1 : 0));
+    private static LogEndsReported readLogEnds(ByteReader in, boolean withEpochs) {
+        return new LogEndsReported(
+                in.int32(),
+                in.int64(),
+                in.list(() -> new LogEndReport(readId(in), in.int32(), readLogEnd(in, withEpochs))));
     }
 
-    static Brokers readBrokers(ByteReader in) {
+    private static void write(ByteWriter out, LogEnd end, boolean withEpochs) {
+        out.int32(end.epoch()).int64(end.offset());
+        if (withEpochs) {
+            out.list(end.epochs(), start -> out.int32(start.epoch()).int64(start.offset()));
+        }
+    }
+
+    private static LogEnd readLogEnd(ByteReader in, boolean withEpochs) {
+        return new LogEnd(
+                in.int32(), in.int64(), withEpochs ? in.list(() -> new EpochStart(in.int32(), in.int64())) : List.of());
+    }
+
+    private static void writeStamps(ByteWriter out, Map<Uuid, Long> stamps) {
+        writeMap(out, stamps, (directory, stamp) -> out.uuid(directory).int64(stamp));
+    }
+
+    /** @param withDamage whether the snapshot has the fields of metadata version 5 */
+    static void write(ByteWriter out, Brokers brokers, boolean withDamage) {
+        out.list(brokers.nodes(), node -> {
+            write(out, node.registration()).int64(node.epoch()).int8(node.fenced() ? 1 : 0);
+            if (withDamage) {
+                writeStamps(out.int8(node.starting() ? 1 : 0), node.stamps());
+            }
+        });
+    }
+
+    static Brokers readBrokers(ByteReader in, boolean withDamage) {
         Brokers brokers = Brokers.NONE;
-        for (BrokerImage node : in.list(() -> new BrokerImage(readRegistration(in), in.int64(), in.int8() != 0))) {
+        for (BrokerImage node : in.list(() -> new BrokerImage(
+                readRegistration(in),
+                in.int64(),
+                in.int8() != 0,
+                withDamage && in.int8() != 0,
+                withDamage ? readMap(in, in::uuid, in::int64) : Map.of()))) {
             brokers = brokers.with(node);
         }
         return brokers;
     }
 
-    static void write(ByteWriter out, PartitionImage partition) {
+    static void write(ByteWriter out, PartitionImage partition, boolean withDamage) {
         out.list(partition.replicas(), out::int32)
                 .list(partition.adding(), out::int32)
                 .list(partition.removing(), out::int32);
@@ -154,12 +205,13 @@ final class ReplicationCodec {
                 .int32(partition.partitionEpoch());
         out.list(partition.isr(), out::int32).list(partition.elr(), out::int32);
         out.list(partition.lastKnownElr(), out::int32).list(partition.offline(), out::int32);
-        writeMap(out, partition.logEnds(), (id, end) -> out.int32(id)
-                .int32(end.epoch())
-                .int64(end.offset()));
+        if (withDamage) {
+            out.list(partition.lastRemoved(), out::int32).list(partition.lost(), out::int32);
+        }
+        writeMap(out, partition.logEnds(), (id, end) -> write(out.int32(id), end, withDamage));
     }
 
-    static PartitionImage readPartition(ByteReader in) {
+    static PartitionImage readPartition(ByteReader in, boolean withDamage) {
         return new PartitionImage(
                 in.list(in::int32),
                 in.list(in::int32),
@@ -172,7 +224,9 @@ final class ReplicationCodec {
                 in.list(in::int32),
                 in.list(in::int32),
                 in.list(in::int32),
-                readMap(in, in::int32, () -> new LogEnd(in.int32(), in.int64())),
+                withDamage ? in.list(in::int32) : List.of(),
+                withDamage ? in.list(in::int32) : List.of(),
+                readMap(in, in::int32, () -> readLogEnd(in, withDamage)),
                 Mirroring.NONE);
     }
 

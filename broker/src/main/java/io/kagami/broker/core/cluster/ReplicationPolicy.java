@@ -8,8 +8,8 @@ import org.apache.kafka.common.config.TopicConfig;
  * override, else the cluster-wide dynamic default, else the safest static value that a node has registered.
  */
 public record ReplicationPolicy(int configuredMinIsr, boolean uncleanElection) {
-    /** The coordinators' and the mirrors' state must survive the loss of a node, whatever the defaults are. */
-    private static final int INTERNAL_MIN_ISR = 2;
+    /** The least minimum ISR of the internal topics before metadata version 5. */
+    private static final int INTERNAL_MIN_ISR_OF_VERSION_4 = 2;
 
     static ReplicationPolicy of(TopicImage topic, Brokers brokers, Map<String, Map<String, String>> brokerConfigs) {
         int minIsr = 1;
@@ -21,7 +21,8 @@ public record ReplicationPolicy(int configuredMinIsr, boolean uncleanElection) {
         ReplicationPolicy defaults = new ReplicationPolicy(minIsr, unclean)
                 .overriddenBy(brokerConfigs.getOrDefault(ClusterImage.ALL_BROKERS, Map.of()));
         if (OwnTopics.contains(topic.name())) {
-            defaults = new ReplicationPolicy(Math.max(INTERNAL_MIN_ISR, defaults.configuredMinIsr), false);
+            int least = brokers.tracksDamage() ? 1 : INTERNAL_MIN_ISR_OF_VERSION_4;
+            defaults = new ReplicationPolicy(Math.max(least, defaults.configuredMinIsr), false);
         }
         return defaults.overriddenBy(topic.configs());
     }

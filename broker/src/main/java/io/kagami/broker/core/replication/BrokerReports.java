@@ -5,14 +5,17 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.Mirroring;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.PartitionImage.EpochStart;
 import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.ReplicationChange.AppliedTruncation;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
+import io.kagami.broker.core.cluster.ReplicationChange.Discard;
 import io.kagami.broker.core.cluster.ReplicationChange.Failure;
 import io.kagami.broker.core.cluster.ReplicationChange.LogEndReport;
 import io.kagami.broker.core.cluster.ReplicationChange.LogEndsReported;
 import io.kagami.broker.core.cluster.ReplicationChange.LogsTruncated;
+import io.kagami.broker.core.cluster.ReplicationChange.LostLogsDiscarded;
 import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
 import io.kagami.broker.core.cluster.ReplicationChange.TruncationPoint;
 import io.kagami.broker.core.cluster.ReplicationChange.TruncationsApplied;
@@ -53,7 +56,9 @@ public final class BrokerReports {
                     && !followed.mirroring().pending().containsKey(self);
             return new LocalReplica(
                     id,
-                    new LogEnd(log.lastEpoch(), log.endOffset()),
+                    followed.leader() == PartitionImage.NO_LEADER
+                            ? new LogEnd(log.lastEpoch(), log.endOffset(), lastEpochs(log))
+                            : new LogEnd(log.lastEpoch(), log.endOffset()),
                     unreported,
                     truncatedIndex,
                     due
@@ -65,6 +70,17 @@ public final class BrokerReports {
 
     private BrokerReports() {}
 
+    private static List<EpochStart> lastEpochs(LogView log) {
+        List<EpochStart> epochs = new ArrayList<>();
+        long end = log.endOffset();
+        while (end > log.startOffset() && epochs.size() < LogEnd.EPOCHS_MAX) {
+            int epoch = log.epochAt(end - 1);
+            end = log.startOfEpoch(epoch).orElse(log.startOffset());
+            epochs.add(new EpochStart(epoch, end));
+        }
+        return epochs;
+    }
+
     /** @param image one that the replicas have followed */
     public static Optional<ReplicationChange> next(
             ClusterImage image, BrokerImage self, Collection<LocalReplica> replicas) {
@@ -72,6 +88,7 @@ public final class BrokerReports {
         List<LogEndReport> ends = new ArrayList<>();
         List<AppliedTruncation> truncated = new ArrayList<>();
         List<TruncationPoint> points = new ArrayList<>();
+        List<Discard> discards = new ArrayList<>();
         for (LocalReplica replica : replicas) {
             PartitionImage partition = image.partition(replica.id()).orElse(null);
             if (partition == null || !partition.replicas().contains(self.id())) {
@@ -87,11 +104,15 @@ public final class BrokerReports {
                 }
             } else if (replica.point() != null) {
                 points.add(replica.point());
+            } else if (partition.leader() == self.id() && !partition.lost().isEmpty()) {
+                discards.add(new Discard(replica.id(), partition.partitionEpoch()));
             } else if (replica.end() != null
-                    && partition.awaitsLogEnds()
-                    && partition.lastKnownElr().contains(self.id())
+                    && partition.comparesLogOf(self.id(), image.brokers())
                     && !partition.logEnds().containsKey(self.id())) {
-                ends.add(new LogEndReport(replica.id(), partition.leaderEpoch(), replica.end()));
+                LogEnd end = image.brokers().tracksDamage()
+                        ? replica.end()
+                        : new LogEnd(replica.end().epoch(), replica.end().offset());
+                ends.add(new LogEndReport(replica.id(), partition.leaderEpoch(), end));
             }
         }
         if (!failures.isEmpty()) {
@@ -108,9 +129,34 @@ public final class BrokerReports {
         if (!points.isEmpty()) {
             return Optional.of(new LogsTruncated(self.id(), self.epoch(), limited(points)));
         }
-        return ends.isEmpty()
+        if (!ends.isEmpty()) {
+            return Optional.of(new LogEndsReported(self.id(), self.epoch(), limited(ends)));
+        }
+        return discards.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new LogEndsReported(self.id(), self.epoch(), limited(ends)));
+                : Optional.of(new LostLogsDiscarded(self.id(), self.epoch(), limited(discards)));
+    }
+
+    /** The records that report missing or outdated logs, apart from those that are already known to be lost or due to be emptied. */
+    public static List<ReplicasFailed> losses(
+            ClusterImage image, int self, long brokerEpoch, Collection<PartitionId> lost) {
+        List<PartitionId> unknown = lost.stream()
+                .filter(id -> image.partition(id)
+                        .filter(partition -> partition.replicas().contains(self) && !isDiscarded(partition, self))
+                        .isPresent())
+                .toList();
+        List<ReplicasFailed> records = new ArrayList<>();
+        for (int from = 0; from < unknown.size(); from += ReplicationChange.PARTITIONS_MAX) {
+            records.add(new ReplicasFailed(
+                    self, brokerEpoch, Failure.LOST, limited(unknown.subList(from, unknown.size()))));
+        }
+        return records;
+    }
+
+    private static boolean isDiscarded(PartitionImage partition, int replica) {
+        Mirroring.Pending pending = partition.mirroring().pending().get(replica);
+        return partition.lost().contains(replica)
+                || (pending != null && pending.truncation().restarts());
     }
 
     private static Failure failure(LocalReplica replica, boolean knownOffline) {

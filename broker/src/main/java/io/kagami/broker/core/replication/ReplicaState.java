@@ -139,8 +139,11 @@ public final class ReplicaState {
             Map<Integer, Long> members = new HashMap<>();
             members.put(self, brokers.epoch(self));
             followers.forEach((replica, progress) -> {
-                if (!progress.lags(nowMs, lagMaxMs)
-                        && (image.isr().contains(replica) || mayJoin(replica, progress, brokers))) {
+                boolean recent = !progress.lags(nowMs, lagMaxMs);
+                // As in Kafka, a member at the log end stays however long ago it fetched: it lacks nothing.
+                if (image.isr().contains(replica)
+                        ? recent || progress.endOffset() == log.endOffset()
+                        : recent && mayJoin(replica, progress, brokers)) {
                     members.put(replica, progress.brokerEpoch());
                 }
             });
@@ -153,6 +156,7 @@ public final class ReplicaState {
 
     private boolean mayJoin(int replica, FollowerProgress progress, Brokers brokers) {
         return available(replica, brokers)
+                && !image.lost().contains(replica)
                 && brokers.epoch(replica) == progress.brokerEpoch()
                 && progress.endOffset()
                         >= Math.max(electedAtOffset, log.watermarks().high());

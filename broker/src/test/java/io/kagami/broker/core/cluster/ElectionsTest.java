@@ -5,18 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
+import io.kagami.broker.core.cluster.PartitionImage.EpochStart;
 import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnregistered;
+import io.kagami.broker.core.cluster.ReplicationChange.Discard;
 import io.kagami.broker.core.cluster.ReplicationChange.Failure;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
 import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
 import io.kagami.broker.core.cluster.ReplicationChange.LogEndReport;
 import io.kagami.broker.core.cluster.ReplicationChange.LogEndsReported;
+import io.kagami.broker.core.cluster.ReplicationChange.LostLogsDiscarded;
 import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
 import io.kagami.broker.core.cluster.ReplicationChange.Reassignment;
 import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -40,15 +44,21 @@ class ElectionsTest {
                 case "fence" -> Arrays.stream(numbers).forEach(cluster::fence);
                 case "restart" -> cluster.restart(numbers[0], true);
                 case "crash" -> cluster.restart(numbers[0], false);
+                case "register" ->
+                    cluster.apply(new BrokerRegistered(TestCluster.node(numbers[0], numbers[0], null), -1));
+                case "unfence" -> Arrays.stream(numbers).forEach(cluster::unfence);
+                case "discard" ->
+                    cluster.apply(new LostLogsDiscarded(
+                            numbers[0],
+                            cluster.epoch(numbers[0]),
+                            List.of(new Discard(PARTITION, cluster.partition().partitionEpoch()))));
                 case "isr" -> cluster.changeIsr(numbers);
                 case "end" ->
                     cluster.apply(new LogEndsReported(
                             numbers[0],
                             cluster.epoch(numbers[0]),
                             List.of(new LogEndReport(
-                                    PARTITION,
-                                    cluster.partition().leaderEpoch(),
-                                    new LogEnd(numbers[1], numbers[2])))));
+                                    PARTITION, cluster.partition().leaderEpoch(), logEnd(numbers)))));
                 case "preferred", "unclean" ->
                     cluster.apply(new LeadersElected(words[0].equals("unclean"), List.of(PARTITION)));
                 case "allow-unclean" -> configure("unclean.leader.election.enable", "true");
@@ -60,6 +70,15 @@ class ElectionsTest {
                             numbers[0], cluster.epoch(numbers[0]), Failure.valueOf(words[0]), List.of(PARTITION)));
             }
         }
+    }
+
+    /** After the broker, the last epoch and the end offset come pairs of an epoch and its start, newest first. */
+    private static LogEnd logEnd(Integer[] numbers) {
+        List<EpochStart> epochs = new ArrayList<>();
+        for (int i = 3; i < numbers.length; i += 2) {
+            epochs.add(new EpochStart(numbers[i], numbers[i + 1]));
+        }
+        return new LogEnd(numbers[1], numbers[2], epochs);
     }
 
     private void configure(String key, String value) {
@@ -81,8 +100,9 @@ class ElectionsTest {
             fence 1 2 3; crash 3; crash 2; end 3 0 9 | -1 [1, 2, 3] [] [] [3, 2]
             fence 1 2 3; crash 3; crash 2; end 3 0 9; end 2 0 8 | 3 [1, 2, 3] [3] [] [2]
             fence 1 2 3; crash 3; crash 2; end 3 0 9; end 2 1 8 | 2 [1, 2, 3] [2] [] [3]
-            fence 1 2 3; crash 3; end 3 0 9; crash 2; end 2 0 8 | -1 [1, 2, 3] [] [] [3, 2]
-            fence 1 2 3; crash 3; LOST 3; crash 2; end 3 -1 0; end 2 0 8 | -1 [1, 2, 3] [] [] [1, 3, 2]
+            fence 1 2 3; crash 3; end 3 0 9; crash 2; end 2 0 8 | 3 [1, 2, 3] [3] [] [2]
+            fence 1 2 3; crash 3; end 3 0 9; crash 2; crash 3; end 2 0 8 | -1 [1, 2, 3] [] [] [3, 2]
+            fence 1 2 3; crash 3; LOST 3; crash 2; end 3 -1 0; end 2 0 8 | -1 [1, 2, 3] [] [] [2]
             fence 1 2 3; restart 1; unclean | 1 [1, 2, 3] [1] [] []
             fence 1 2 3; restart 1; allow-unclean | 1 [1, 2, 3] [1] [] []
             fence 1 2 3; restart 1; crash 3; unclean | 3 [1, 2, 3] [3] [] []
@@ -115,6 +135,74 @@ class ElectionsTest {
         assertThat(partition.leader() + " " + partition.replicas() + " " + partition.isr() + " " + partition.elr() + " "
                         + partition.lastKnownElr())
                 .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            # steps | leader, lost replicas
+            # Replica 1 ends with an uncommitted record of a later epoch, and the last leader has lost its disk.
+            fence 1 2 3; crash 2; LOST 2; crash 3; restart 1; end 2 -1 0; end 3 1 6 1 0; end 1 2 6 2 5 1 0 | 3 [2]
+            fence 1 2 3; crash 2; LOST 2; crash 3; restart 1; end 3 1 6 1 0; end 1 2 9 2 5 1 0 | 3 [2]
+            # After a power failure, the node that registers first has the longest log.
+            register 1; register 2; register 3; unfence 2 3; end 2 0 5; end 3 0 6 | -1 []
+            register 1; register 2; register 3; unfence 2 3; end 2 0 5; end 3 0 6; unfence 1; end 1 0 9 | 1 []
+            crash 1; crash 2; crash 3; end 2 0 5; end 3 0 6; end 1 1 9 1 6 0 0 | 1 []
+            crash 1; crash 2; crash 3; end 2 0 5; end 3 0 6; end 1 0 6 | 3 []
+            # A replica that is down and was not eligible does not block two that crashed.
+            fence 1; crash 2; crash 3; end 2 0 5; end 3 0 6 | 3 []
+            min-isr 1; fence 1; crash 2; crash 3; end 2 0 7; end 3 0 6 | 2 []
+            # One crashed replica is compared with the last one that left the ISR.
+            min-isr 1; fence 1 2; crash 3; end 3 0 1; restart 1; end 1 0 1 | -1 []
+            min-isr 1; fence 1 2; crash 3; end 3 0 1; restart 2; end 2 0 9 | 2 []
+            min-isr 1; fence 1; crash 2; LOST 2; discard 3; crash 3; end 2 -1 0; end 3 0 1 | -1 []
+            # An older copy never wins against a crashed member of the ISR, and against other replicas only if it continues their log.
+            fence 1 2 3; LOST 2; unfence 2; crash 3; restart 1; end 1 0 1; end 2 0 9; end 3 0 5 | 3 [2]
+            min-isr 1; fence 1 2 3; restart 1; LOST 3; unfence 3; end 1 0 5; end 3 0 9 | -1 [3]
+            min-isr 1; fence 1 2 3; restart 1; restart 2; LOST 3; unfence 3; end 1 0 5; end 2 0 6; end 3 0 9 | 3 []
+            min-isr 1; fence 1 2 3; restart 1; restart 2; LOST 3; unfence 3; end 1 0 5; end 2 0 6; end 3 1 9 1 4 0 0 | 2 [3]
+            # An unclean election takes a lost replica last, and only on request.
+            fence 1 2 3; LOST 2; unfence 2; restart 1; unclean | 1 [2]
+            fence 1 2 3; LOST 2; unfence 2; allow-unclean | -1 [2]
+            fence 1 2 3; LOST 2; unfence 2; unclean | 2 []
+            min-isr 1; fence 1 2 3; restart 1; restart 2; end 1 0 5; end 2 0 6; unclean | 2 []
+            # Only a running leader has a lost log discarded.
+            LOST 2; discard 3 | 1 [2]
+            LOST 2; discard 1 | 1 []
+            """)
+    void damagedReplicasAreComparedWithIntactOnes(String steps, String expected) {
+        play(steps);
+        assertThat(cluster.partition().leader() + " " + cluster.partition().lost())
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void aLostReplicaJoinsTheIsrOnlyAfterItsLogIsDiscarded() {
+        play("LOST 2; isr 1 2 3");
+        assertThat(cluster.partition().isr()).containsExactly(1, 3);
+        assertThat(cluster.partition().settled(2)).isFalse();
+        play("discard 1");
+        assertThat(cluster.partition().mirroring().pending().get(2).truncation())
+                .isEqualTo(Truncation.restartAt(0));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            # steps | down, offline
+            fence 1 2 3 | [2, 3] []
+            fence 1; OFFLINE 2; crash 3; end 3 0 9 | [] [2]
+            min-isr 1; fence 1 2; OFFLINE 3 | [2] [3]
+            """)
+    void aLeaderlessPartitionNamesWhatItWaitsFor(String steps, String expected) {
+        play(steps);
+        Leaderless awaited =
+                Leaderless.of(List.of(cluster.partition()), cluster.state().brokers());
+        assertThat(awaited.down() + " " + awaited.offline()).isEqualTo(expected);
     }
 
     @Test

@@ -141,11 +141,11 @@ class MetadataVersionTest {
         out.int32(1).string("t").uuid(TOPIC).int64(topic.incarnation());
         out.list(topic.leaderEpochs(), out::int32).strings(Map.of());
         out.string("m").int8(0).uuid(TOPIC).int64(topic.desiredIndex()).int32(0);
-        out.list(topic.partitionImages(), partition -> ReplicationCodec.write(out, partition));
+        out.list(topic.partitionImages(), partition -> ReplicationCodec.write(out, partition, false));
         out.int32(1).string("m").string(null).strings(Map.of());
         out.int32(0).int32(0).int64(0).int32(0).int32(0);
         SecurityCodec.writeState(out, SecurityState.EMPTY);
-        ReplicationCodec.write(out, state.brokers());
+        ReplicationCodec.write(out, state.brokers(), false);
 
         ClusterState read = ClusterSnapshot.decode(out.toBytes());
         assertThat(read.topics()).isEqualTo(state.topics());
@@ -155,8 +155,8 @@ class MetadataVersionTest {
     @Test
     void aSnapshotOfALaterVersionIsRefused() {
         byte[] snapshot = ClusterSnapshot.encode(cluster.state());
-        ByteBuffer.wrap(snapshot).putShort((short) 10);
-        assertThatThrownBy(() -> ClusterSnapshot.decode(snapshot)).hasMessageContaining("version 10");
+        ByteBuffer.wrap(snapshot).putShort((short) 11);
+        assertThatThrownBy(() -> ClusterSnapshot.decode(snapshot)).hasMessageContaining("version 11");
     }
 
     static Stream<Arguments> recordsOfVersion3() {
@@ -189,6 +189,17 @@ class MetadataVersionTest {
             ByteBuffer truncated = ByteBuffer.wrap(Arrays.copyOf(bytes, length));
             assertThatThrownBy(() -> ClusterRecordCodec.decode(truncated)).isInstanceOf(IllegalStateException.class);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4 4, 2, 9", "4 5, 2, 9", "5 5, 1, 10"})
+    void internalTopicsFollowTheMinimumIsrFromVersion5(String versions, int minIsr, short snapshot) {
+        registerAll(versions);
+        cluster.apply(new TopicCreated(
+                OwnTopics.MIRROR_STATE, TOPIC, List.of(0), Map.of(), null, Uuid.ZERO_UUID, List.of(List.of(1, 2))));
+        TopicImage topic = cluster.state().topics().get(OwnTopics.MIRROR_STATE);
+        assertThat(cluster.state().policy(topic).minIsr(cluster.partition())).isEqualTo(minIsr);
+        assertThat(snapshotVersion()).isEqualTo(snapshot);
     }
 
     @ParameterizedTest

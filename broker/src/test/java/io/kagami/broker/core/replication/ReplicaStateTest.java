@@ -76,6 +76,18 @@ class ReplicaStateTest {
     }
 
     @Test
+    void aSilentFollowerAtTheLogEndStaysInSyncUntilItLacksARecord() {
+        leader.appended(4, 4);
+        fetch(2, 4);
+        fetch(3, 4);
+        nowMs += 10 * LAG_MAX_MS;
+        fetch(2, 4);
+        assertThat(isrChange()).isEmpty();
+        leader.appended(5, 5);
+        assertThat(isrChange().orElseThrow().members()).containsOnlyKeys(1, 2);
+    }
+
+    @Test
     void whatAFollowerAcknowledgedBeforeItsRestartDoesNotReadmitIt() {
         leader.appended(4, 4);
         fetch(3, 4);
