@@ -438,7 +438,12 @@ public final class MirrorMessages {
     }
 
     /** A source record of a compacted topic that a replica lacks. Compaction explains that only if a later record has the same key. */
-    public record MissingRecord(int broker, long offset, int keyHash) {}
+    public record MissingRecord(int broker, long offset, int keyHash) {
+        /** Whether this is instead something on a replica that the leader follows and judges itself. The client only sends it back. */
+        public boolean isSuspect() {
+            return broker < 0;
+        }
+    }
 
     /** @param differs false if the replica could not be compared from this offset on */
     public record ReplicaFinding(int broker, boolean differs, long offset, String text) {}

@@ -51,7 +51,7 @@ final class PartitionProgress {
                 || failure != null;
     }
 
-    /** Records that a replica lacks, and that a source record which has not been read yet may have replaced. */
+    /** Records that only one side has, and that a record which has not been read yet may have replaced. */
     long undecidedRecords() {
         return next < sourceEnd ? missing.size() : 0;
     }
@@ -76,6 +76,7 @@ final class PartitionProgress {
         boolean advanced = response.nextOffset() > next || !response.findings().isEmpty();
         missing = response.missing();
         sourceEnd = Math.max(sourceEnd, response.sourceEndOffset());
+        replicas.addAll(response.findings());
         if (next >= to) {
             lookaheadChunks += advanced ? 1 : 0;
             next = response.nextOffset();
@@ -85,7 +86,6 @@ final class PartitionProgress {
         next = response.nextOffset();
         bytes += response.bytes();
         compactedBatches += response.compactedBatches();
-        replicas.addAll(response.findings());
         anyReplicaLeft = response.equalReplicas() > 0;
         return advanced;
     }
@@ -137,7 +137,7 @@ final class PartitionProgress {
     List<ReplicaFinding> findings() {
         List<ReplicaFinding> findings = new ArrayList<>(replicas);
         for (MissingRecord record : undecidedRecords() == 0 ? missing : List.<MissingRecord>of()) {
-            if (findings.stream().noneMatch(found -> found.broker() == record.broker())) {
+            if (!record.isSuspect() && findings.stream().noneMatch(found -> found.broker() == record.broker())) {
                 findings.add(new ReplicaFinding(
                         record.broker(),
                         true,

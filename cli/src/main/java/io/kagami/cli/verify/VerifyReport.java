@@ -63,7 +63,7 @@ public final class VerifyReport {
         note(
                 "COMPACTION",
                 PartitionProgress::undecidedRecords,
-                "records are missing on a replica, and source records beyond the compared ones may have replaced them");
+                "records exist on only one side, and records beyond the compared ones may have replaced them");
         note(
                 "COMPACTION",
                 PartitionProgress::compactedBatches,

@@ -104,6 +104,22 @@ class VerifyReportTest {
     }
 
     @Test
+    void theLeaderJudgesItsSuspectsAndMayDoSoBeyondTheRange() {
+        List<MissingRecord> suspects = List.of(new MissingRecord(~2, 17, 1));
+        PartitionProgress partition = partition(ALL, 0, 100, 100);
+        partition.accept(
+                new VerifyMirrorRecordsResponse((short) 0, null, 0, 100, 10, 1, 0, 3, List.of(), 120, suspects));
+
+        assertThat(partition.isDone()).isFalse();
+        assertThat(partition.request(1).missing()).isEqualTo(suspects);
+
+        partition.accept(compared(100, 120, 0, new ReplicaFinding(2, true, 17, "deleted")));
+
+        assertThat(partition.isDone()).isTrue();
+        assertThat(partition.findings()).extracting(ReplicaFinding::broker).containsExactly(2);
+    }
+
+    @Test
     void aCompactionGapCannotBeVerifiedUntilTheLogIsCopiedAgain() {
         LedgerFindings ledger = new LedgerFindings();
         ledger.add("t", 0, "COMPACTION_GAP", 20);

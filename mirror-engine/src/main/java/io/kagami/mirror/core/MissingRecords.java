@@ -1,11 +1,14 @@
 package io.kagami.mirror.core;
 
+import io.kagami.log.core.ControlRecord;
 import io.kagami.protocol.MirrorMessages.MissingRecord;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.records.RecordView;
 import java.nio.ByteBuffer;
+import java.util.BitSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,19 +46,37 @@ public final class MissingRecords {
             return List.of();
         }
         MissingRecords missing = new MissingRecords(before, lacking);
-        for (BatchView batch : RecordBatches.of(sourceBatches)) {
-            if (!batch.control() && batch.lastOffset() >= from) {
-                missing.read(batch, from, to);
+        List<BatchView> batches = RecordBatches.of(sourceBatches);
+        BitSet committed = committed(batches);
+        for (int i = 0; i < batches.size(); i++) {
+            if (!batches.get(i).control() && batches.get(i).lastOffset() >= from) {
+                missing.read(batches.get(i), committed.get(i), from, to);
             }
         }
         return List.copyOf(missing.byKey.values());
     }
 
-    private void read(BatchView batch, long from, long to) {
+    /** The indexes of the batches that belong to no transaction, or to one whose commit marker is among these batches. */
+    private static BitSet committed(List<BatchView> batches) {
+        BitSet committed = new BitSet();
+        Map<Long, Integer> nextMarkers = new HashMap<>();
+        for (int i = batches.size() - 1; i >= 0; i--) {
+            BatchView batch = batches.get(i);
+            if (batch.control()) {
+                nextMarkers.put(batch.producerId(), VisibilityCheck.markerType(batch));
+            } else if (!batch.transactional()
+                    || nextMarkers.getOrDefault(batch.producerId(), ControlRecord.UNKNOWN) == ControlRecord.COMMIT) {
+                committed.set(i);
+            }
+        }
+        return committed;
+    }
+
+    private void read(BatchView batch, boolean committed, long from, long to) {
         try {
             batch.forEach(BatchComparison.INFLATED_BYTES_MAX, record -> {
                 if (record.offset() >= from && record.offset() < to && record.key() != null) {
-                    onRecord(record, batch.transactional());
+                    onRecord(record, committed);
                 }
             });
         } catch (MalformedRecords unreadable) {
@@ -64,11 +85,11 @@ public final class MissingRecords {
         }
     }
 
-    private void onRecord(RecordView record, boolean transactional) {
+    private void onRecord(RecordView record, boolean committed) {
         int keyHash = record.key().hashCode();
         byKey.remove(keyHash);
         // Compaction removes tombstones and aborted records without a replacement.
-        if (record.value() != null && !transactional && byKey.size() < FOLLOWED_MAX) {
+        if (record.value() != null && committed && byKey.size() < FOLLOWED_MAX) {
             lacking.forEach((broker, ranges) -> {
                 Map.Entry<Long, Long> range = ranges.floorEntry(record.offset());
                 if (range != null && record.offset() <= range.getValue()) {

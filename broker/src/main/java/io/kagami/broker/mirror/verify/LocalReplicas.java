@@ -4,10 +4,12 @@ import io.kagami.broker.mirror.verify.ReplicaLogs.Batches;
 import io.kagami.broker.mirror.verify.ReplicaLogs.Digest;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.log.AbortedTxn;
 import io.kagami.log.LogSlice;
 import io.kagami.log.LogView;
 import io.kagami.log.StorageFault;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.VisibilityCheck.Outcomes;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -16,6 +18,7 @@ import io.netty.buffer.Unpooled;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -25,6 +28,9 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Reads this broker's replicas for a verification. Thread-safe. */
 final class LocalReplicas implements ReplicaLogs {
+    /** Bounds one {@link Outcomes}. */
+    private static final int ABORTED_MAX = 50_000;
+
     private final Partitions partitions;
     private final Executor loop;
 
@@ -78,12 +84,24 @@ final class LocalReplicas implements ReplicaLogs {
                 loop);
     }
 
-    /**
-     * Blocks while the disk reads.
-     *
-     * @throws Refused if the replica is absent, offline or being truncated
-     */
-    Lease lease(Range range) {
+    @Override
+    public CompletionStage<Outcomes> outcomes(Range range) {
+        return CompletableFuture.supplyAsync(() -> outcomesNow(range), loop);
+    }
+
+    private Outcomes outcomesNow(Range range) {
+        LogView view = view(range);
+        List<AbortedTxn> aborted = view.abortedIn(Math.max(range.from(), view.startOffset()), range.to());
+        return aborted.size() <= ABORTED_MAX
+                ? new Outcomes(view.lastStableOffset(), aborted)
+                : new Outcomes(
+                        Math.min(
+                                view.lastStableOffset(),
+                                aborted.get(ABORTED_MAX).firstOffset()),
+                        List.copyOf(aborted.subList(0, ABORTED_MAX)));
+    }
+
+    private LogView view(Range range) {
         Partition replica = partitions
                 .replica(range.topic(), range.partition())
                 .filter(found -> found.topicId().equals(range.topicId()))
@@ -91,7 +109,16 @@ final class LocalReplicas implements ReplicaLogs {
         if (!replica.readable() || !replica.settled()) {
             throw unavailable(replica.readable() ? "the replica is being truncated" : "the replica's log is offline");
         }
-        LogView view = replica.view();
+        return replica.view();
+    }
+
+    /**
+     * Blocks while the disk reads.
+     *
+     * @throws Refused if the replica is absent, offline or being truncated
+     */
+    Lease lease(Range range) {
+        LogView view = view(range);
         long from = Math.max(range.from(), view.startOffset());
         try {
             Optional<LogSlice> found = from < Math.min(range.to(), view.endOffset())

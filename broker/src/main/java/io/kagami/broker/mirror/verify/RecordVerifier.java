@@ -11,7 +11,11 @@ import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.core.BatchComparison;
 import io.kagami.mirror.core.BatchComparison.Chunk;
+import io.kagami.mirror.core.BatchComparison.Difference;
 import io.kagami.mirror.core.MissingRecords;
+import io.kagami.mirror.core.Suspect;
+import io.kagami.mirror.core.VisibilityCheck;
+import io.kagami.mirror.core.VisibilityCheck.Outcomes;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.source.RangeReader;
@@ -22,16 +26,21 @@ import io.kagami.protocol.MirrorMessages.ReplicaFinding;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -54,7 +63,11 @@ public final class RecordVerifier implements AutoCloseable {
     private final Semaphore steps = new Semaphore(STEPS_AT_ONCE);
 
     /** @param problem why the replica could not be read, or null */
-    private record Replica(int broker, Batches batches, String problem) {}
+    private record Replica(int broker, Batches batches, Outcomes outcomes, String problem) {}
+
+    /** @param range what the source's batches cover of the request */
+    private record Step(
+            VerifyMirrorRecordsRequest request, Range range, Chunk source, long sourceEnd, boolean compacted) {}
 
     public RecordVerifier(Cluster cluster, Partitions partitions, NodeCalls calls, Inspections inspections) {
         this.cluster = cluster;
@@ -83,8 +96,9 @@ public final class RecordVerifier implements AutoCloseable {
         }
         List<Integer> brokers =
                 new ArrayList<>(partition.replicas().isEmpty() ? List.of(cluster.nodeId()) : partition.replicas());
-        brokers.removeIf(
-                broker -> request.keysOnly() || request.skippedReplicas().contains(broker));
+        Set<Integer> suspected = suspects(request).stream().map(Suspect::broker).collect(Collectors.toSet());
+        brokers.removeIf(broker -> (request.keysOnly() && !suspected.contains(broker))
+                || request.skippedReplicas().contains(broker));
         Range range = new Range(
                 topic.name(),
                 topic.id(),
@@ -103,11 +117,7 @@ public final class RecordVerifier implements AutoCloseable {
                         .thenCompose(source -> CompletableFuture.completedFuture(source)
                                 .thenComposeAsync(
                                         fetched -> onSource(
-                                                fetched,
-                                                range,
-                                                brokers,
-                                                compacted || request.compacted(),
-                                                request.missing()),
+                                                fetched, range, brokers, compacted || request.compacted(), request),
                                         loop)
                                 .whenComplete((response, failure) -> source.close())))
                 .whenComplete((response, failure) -> steps.release());
@@ -118,7 +128,7 @@ public final class RecordVerifier implements AutoCloseable {
             Range requested,
             List<Integer> brokers,
             boolean compacted,
-            List<MissingRecord> missing) {
+            VerifyMirrorRecordsRequest request) {
         if (fetched.throttleMs() > 0 || fetched.startOffset() > requested.from()) {
             long next = Math.min(requested.to(), Math.max(requested.from(), fetched.startOffset()));
             return CompletableFuture.completedFuture(new VerifyMirrorRecordsResponse(
@@ -132,7 +142,7 @@ public final class RecordVerifier implements AutoCloseable {
                     brokers.size(),
                     List.of(),
                     -1,
-                    fetched.throttleMs() > 0 ? missing : List.of()));
+                    fetched.throttleMs() > 0 ? request.missing() : List.of()));
         }
         Chunk source = Chunk.of(fetched.batches(), requested.from(), requested.to());
         if (source.nextOffset() <= requested.from()) {
@@ -145,106 +155,199 @@ public final class RecordVerifier implements AutoCloseable {
                 requested.from(),
                 Math.min(requested.to(), source.nextOffset()),
                 requested.bytes());
-        Lease own = local.lease(range);
+        Step step = new Step(request, range, source, fetched.highWatermark(), compacted);
+        // Outcomes are read before the batches: compaction forgets an aborted transaction only after it has removed
+        // them.
+        Map<Integer, CompletableFuture<Outcomes>> outcomes = new HashMap<>();
+        brokers.forEach(broker -> outcomes.put(broker, outcomes(broker, step)));
+        return all(outcomes.values()).thenComposeAsync(known -> readReplicas(step, brokers, outcomes), loop);
+    }
+
+    private static CompletableFuture<Void> all(Collection<? extends CompletableFuture<?>> stages) {
+        return CompletableFuture.allOf(stages.toArray(CompletableFuture<?>[]::new));
+    }
+
+    private static List<Suspect> suspects(VerifyMirrorRecordsRequest request) {
+        return request.missing().stream()
+                .filter(MissingRecord::isSuspect)
+                .map(Suspect::decode)
+                .toList();
+    }
+
+    private ReplicaLogs logs(int broker) {
+        return calls.on(broker, ReplicaLogs.class, "", FOLLOWER_TIMEOUT_MS);
+    }
+
+    /** A broker of an earlier version refuses the call. Any other cause of a failure is reported by the read that follows. */
+    private CompletableFuture<Outcomes> outcomes(int broker, Step step) {
+        if (!step.compacted() || (broker != cluster.nodeId() && !isActive(broker))) {
+            return CompletableFuture.completedFuture(Outcomes.UNKNOWN);
+        }
+        return logs(broker)
+                .outcomes(step.range())
+                .exceptionally(refused -> Outcomes.UNKNOWN)
+                .toCompletableFuture();
+    }
+
+    private boolean isActive(int broker) {
+        return cluster.image().brokers().isActive(broker);
+    }
+
+    private CompletionStage<VerifyMirrorRecordsResponse> readReplicas(
+            Step step, List<Integer> brokers, Map<Integer, CompletableFuture<Outcomes>> outcomes) {
+        Lease own = local.lease(step.range());
         Digest digest = brokers.size() > 1 ? own.digest() : null;
         List<CompletableFuture<Replica>> replicas = brokers.stream()
-                .map(broker -> read(broker, range, own.batches(), digest))
+                .map(broker -> read(
+                        broker,
+                        step.range(),
+                        own.batches(),
+                        digest,
+                        outcomes.get(broker).join()))
                 .toList();
-        return CompletableFuture.allOf(replicas.toArray(CompletableFuture<?>[]::new))
-                .thenApplyAsync(
+        return all(replicas)
+                .thenComposeAsync(
                         all -> compare(
-                                source,
-                                replicas.stream().map(CompletableFuture::join).toList(),
-                                range,
-                                compacted,
-                                fetched.highWatermark(),
-                                missing),
+                                step,
+                                replicas.stream().map(CompletableFuture::join).toList()),
                         loop)
                 .whenComplete((response, failure) -> own.close());
     }
 
-    private CompletableFuture<Replica> read(int broker, Range range, Batches own, Digest ownDigest) {
+    private CompletableFuture<Replica> read(int broker, Range range, Batches own, Digest ownDigest, Outcomes outcomes) {
         if (broker == cluster.nodeId()) {
-            return CompletableFuture.completedFuture(new Replica(broker, own, null));
+            return CompletableFuture.completedFuture(new Replica(broker, own, outcomes, null));
         }
-        if (!cluster.image().brokers().isActive(broker)) {
-            return CompletableFuture.completedFuture(new Replica(broker, null, "the broker is not running"));
+        if (!isActive(broker)) {
+            return CompletableFuture.completedFuture(new Replica(broker, null, outcomes, "the broker is not running"));
         }
-        ReplicaLogs follower = calls.on(broker, ReplicaLogs.class, "", FOLLOWER_TIMEOUT_MS);
+        ReplicaLogs follower = logs(broker);
         return follower.digest(range)
                 .thenCompose(digest -> digest.bytes() > 0 && digest.equals(ownDigest)
                         ? CompletableFuture.completedFuture(own)
                         : follower.read(range))
                 .handle((batches, failure) ->
-                        new Replica(broker, batches, failure == null ? null : Causes.rootMessage(failure)))
+                        new Replica(broker, batches, outcomes, failure == null ? null : Causes.rootMessage(failure)))
                 .toCompletableFuture();
     }
 
-    private VerifyMirrorRecordsResponse compare(
-            Chunk source,
-            List<Replica> replicas,
-            Range range,
-            boolean compacted,
-            long sourceEnd,
-            List<MissingRecord> missing) {
+    private CompletionStage<VerifyMirrorRecordsResponse> compare(Step step, List<Replica> replicas) {
+        Range range = step.range();
+        boolean lookahead = step.request().keysOnly();
         List<ReplicaFinding> findings = new ArrayList<>();
         IdentityHashMap<Replica, Chunk> chunks = new IdentityHashMap<>();
+        long next = range.to();
+        long first = range.from();
         for (Replica replica : replicas) {
-            Batches read = replica.batches();
-            if (replica.problem() != null) {
-                findings.add(new ReplicaFinding(replica.broker(), false, range.from(), replica.problem()));
-            } else if (read.fault() != null) {
-                chunks.put(replica, Chunk.unreadable(read.startOffset(), read.fault()));
-            } else if (read.endOffset() <= range.from()) {
-                findings.add(new ReplicaFinding(
-                        replica.broker(),
-                        false,
-                        range.from(),
-                        "the replica is out of sync: its log ends at " + read.endOffset()));
-            } else {
-                chunks.put(replica, Chunk.of(read.bytes(), read.startOffset(), Math.min(range.to(), read.endOffset())));
+            Chunk chunk = chunk(replica, range, lookahead, findings);
+            if (chunk != null) {
+                chunks.put(replica, chunk);
+                first = Math.max(first, replica.batches().startOffset());
+                // Beyond the verified range, the source's records stand in for those that are not mirrored yet.
+                if (!lookahead || chunk.nextOffset() < replica.batches().endOffset()) {
+                    next = Math.min(next, chunk.limit());
+                }
             }
         }
-        long next = Math.min(
-                range.to(),
-                chunks.values().stream().mapToLong(Chunk::limit).min().orElse(range.to()));
-        long first = chunks.keySet().stream()
-                .mapToLong(replica -> replica.batches().startOffset())
-                .max()
-                .orElse(range.from());
-        long bytes = replicas.isEmpty() ? source.batches().remaining() : 0;
+        // After a failover, the destination's own records replace mirrored ones.
+        boolean mirrored = cluster.image()
+                .topic(range.topicId())
+                .filter(TopicImage::mirrored)
+                .isPresent();
+        long bytes = lookahead || replicas.isEmpty() ? step.source().batches().remaining() : 0;
         int compactedBatches = 0;
         SortedMap<Integer, NavigableMap<Long, Long>> lacking = new TreeMap<>();
+        List<MissingRecord> followed = new ArrayList<>();
+        List<CompletableFuture<Optional<ReplicaFinding>>> confirmed = new ArrayList<>();
         for (Map.Entry<Replica, Chunk> each : chunks.entrySet()) {
             int broker = each.getKey().broker();
-            BatchComparison.Result result = BatchComparison.compare(
-                    source, each.getValue(), each.getKey().batches().startOffset(), next, compacted);
-            bytes = Math.max(bytes, result.bytes());
-            // After a failover, the destination's own records replace mirrored ones.
-            if (cluster.image()
-                    .topic(range.topicId())
-                    .filter(TopicImage::mirrored)
-                    .isPresent()) {
-                lacking.put(broker, result.lacking());
+            if (!lookahead) {
+                BatchComparison.Result result = BatchComparison.compare(
+                        step.source(), each.getValue(), each.getKey().batches().startOffset(), next, step.compacted());
+                bytes = Math.max(bytes, result.bytes());
+                if (mirrored) {
+                    lacking.put(broker, result.lacking());
+                }
+                compactedBatches = Math.max(compactedBatches, result.compactedBatches());
+                if (result.difference().isPresent()) {
+                    Difference difference = result.difference().get();
+                    findings.add(new ReplicaFinding(broker, true, difference.offset(), difference.text()));
+                    continue;
+                }
             }
-            compactedBatches = Math.max(compactedBatches, result.compactedBatches());
-            result.difference()
-                    .ifPresent(difference ->
-                            findings.add(new ReplicaFinding(broker, true, difference.offset(), difference.text())));
+            if (mirrored && step.compacted() && each.getValue().fault() == null) {
+                VisibilityCheck check = checkVisibility(step, each.getKey(), each.getValue(), next);
+                check.followed().forEach(suspect -> followed.add(suspect.encode()));
+                confirmed.add(new Candidates(logs(broker), range, check.candidates(), loop)
+                        .confirm()
+                        .toCompletableFuture());
+            }
         }
-        findings.sort(Comparator.comparingInt(ReplicaFinding::broker));
-        return new VerifyMirrorRecordsResponse(
-                (short) 0,
-                null,
-                Math.min(first, next),
-                next,
-                bytes,
-                compactedBatches,
-                0,
-                replicas.size() - findings.size(),
-                findings,
-                sourceEnd,
-                MissingRecords.after(missing, source.batches(), range.from(), next, lacking));
+        List<MissingRecord> missing = step.request().missing().stream()
+                .filter(record -> !record.isSuspect())
+                .toList();
+        followed.addAll(MissingRecords.after(missing, step.source().batches(), range.from(), next, lacking));
+        Compared compared = new Compared(Math.min(first, next), next, bytes, compactedBatches, followed);
+        return all(confirmed).thenApply(done -> {
+            confirmed.forEach(finding -> finding.join().ifPresent(findings::add));
+            return compared.response(step, replicas.size(), findings);
+        });
+    }
+
+    /** Null if the replica cannot be compared, which is added to the findings. */
+    private static Chunk chunk(Replica replica, Range range, boolean lookahead, List<ReplicaFinding> findings) {
+        Batches read = replica.batches();
+        String problem = replica.problem();
+        if (problem == null && read.fault() == null && read.endOffset() <= range.from() && !lookahead) {
+            problem = "the replica is out of sync: its log ends at " + read.endOffset();
+        }
+        if (problem != null) {
+            findings.add(new ReplicaFinding(replica.broker(), false, range.from(), problem));
+            return null;
+        }
+        return read.fault() != null
+                ? Chunk.unreadable(read.startOffset(), read.fault())
+                : Chunk.of(read.bytes(), read.startOffset(), Math.min(range.to(), read.endOffset()));
+    }
+
+    private static VisibilityCheck checkVisibility(Step step, Replica replica, Chunk chunk, long next) {
+        VisibilityCheck check = new VisibilityCheck(
+                suspects(step.request()),
+                step.source().batches(),
+                new VisibilityCheck.Replica(
+                        replica.broker(), chunk.batches(), replica.batches().endOffset(), replica.outcomes()),
+                replica.batches().startOffset(),
+                next);
+        if (next >= step.sourceEnd()) {
+            check.endOfSource();
+        } else if (step.request().keysOnly() || next >= step.request().toOffset()) {
+            check.endOfRange();
+        }
+        return check;
+    }
+
+    private record Compared(long first, long next, long bytes, int compactedBatches, List<MissingRecord> followed) {
+        VerifyMirrorRecordsResponse response(Step step, int replicas, List<ReplicaFinding> findings) {
+            Set<Integer> reported =
+                    findings.stream().map(ReplicaFinding::broker).collect(Collectors.toSet());
+            return new VerifyMirrorRecordsResponse(
+                    (short) 0,
+                    null,
+                    first,
+                    next,
+                    bytes,
+                    compactedBatches,
+                    0,
+                    replicas - findings.size(),
+                    findings.stream()
+                            .sorted(Comparator.comparingInt(ReplicaFinding::broker))
+                            .toList(),
+                    step.sourceEnd(),
+                    followed.stream()
+                            .filter(record -> !record.isSuspect()
+                                    || !reported.contains(Suspect.decode(record).broker()))
+                            .toList());
+        }
     }
 
     @Override

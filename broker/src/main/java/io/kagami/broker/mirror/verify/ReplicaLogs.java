@@ -1,12 +1,13 @@
 package io.kagami.broker.mirror.verify;
 
+import io.kagami.mirror.core.VisibilityCheck.Outcomes;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 
 /** The replicas on one broker, as a partition's leader reads them for a verification. */
 interface ReplicaLogs {
-    /** Both calls read the first batches of [from, to), at most {@code bytes} unless the first is larger. */
+    /** A digest and a read cover the first batches of [from, to), at most {@code bytes} unless the first is larger. */
     record Range(String topic, Uuid topicId, int partition, long from, long to, int bytes) {}
 
     /** Identifies the bytes of one read. Batches carry a CRC32C of their own, so this is a CRC32. */
@@ -22,4 +23,7 @@ interface ReplicaLogs {
     CompletionStage<Digest> digest(Range range);
 
     CompletionStage<Batches> read(Range range);
+
+    /** The outcomes of the transactions in the range. A broker of an earlier version refuses this call. */
+    CompletionStage<Outcomes> outcomes(Range range);
 }
