@@ -40,6 +40,7 @@ import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.core.txn.TxnLimits;
+import io.kagami.broker.disk.DiskLoop;
 import io.kagami.broker.metrics.ClusterHealth;
 import io.kagami.broker.metrics.ClusterMeters;
 import io.kagami.broker.metrics.Meters;
@@ -68,6 +69,7 @@ import io.kagami.log.LogDirectory;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
 import io.kagami.log.clean.Compactor;
+import io.kagami.log.disk.FileDisk;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.MirrorSpec;
@@ -199,10 +201,17 @@ public final class Broker implements AutoCloseable {
                 "replication", new ClusterMember(config, live, endpoints(), cluster, network, clocks::awakeMs, fatal));
         begun("clean shutdown mark", this::markCleanShutdown);
         missing.set("recovering the logs in " + config.logDirs());
+        DiskLoop disks = begun(
+                "disk space",
+                new DiskLoop(cluster, config.logDirs(), config.metadataDir(), live::minFreeBytes, clocks::awakeMs));
         LogDirectories logs = begun(
                 "logs",
                 LogDirectories.open(
-                        config.logDirs(), this::logOptions, clock, live.now().recoveryThreads()));
+                        new FileDisk(FileDisk.filesMax(), disks::space),
+                        config.logDirs(),
+                        this::logOptions,
+                        clock,
+                        live.now().recoveryThreads()));
         dataDirectories = logs;
         begun("connections", server::closeConnections);
         PartitionLoops loops = begun("partition loops", new PartitionLoops(config.partitionLoops(), fatal));
@@ -217,6 +226,7 @@ public final class Broker implements AutoCloseable {
         meters.partitions(partitions, loops);
         meters.directories(logs);
         exposition.addDisks(logs);
+        disks.start(logs, partitions, registry);
         BrokerConfig.Cleaning cleaning = config.cleaning();
         MoveLoops moves = begun("moves", new MoveLoops(logs.moves(), partitions::movable));
         live.follow(now -> moves.bytesPerSecond(live.moveBytesPerSecond()));
@@ -236,6 +246,7 @@ public final class Broker implements AutoCloseable {
                 this::advertised,
                 clock);
         Handler audited = new MirrorAudit(Apis.of(families(logs, moves, clocks, quorum))::apply, security.audit());
+        disks.connect(runningMirrors.calls());
         Handler authorized = security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image) : audited;
         apis.set(new ClientQuotas(authorized, () -> cluster.image().security(), registry));
         network.serve(quorum.onControllerListener(authorized)::handle);
@@ -579,6 +590,7 @@ public final class Broker implements AutoCloseable {
     private List<String> troubles() {
         List<String> troubles = new ArrayList<>(coordinators.troubles());
         troubles.addAll(ClusterHealth.troubles(cluster.image(), cluster.quorum().problem()));
+        partitions.fullDisks().describe().ifPresent(troubles::add);
         for (LogDirectory.State each : dataDirectories.states()) {
             List<String> found = new ArrayList<>(each.trouble().stream().toList());
             if (each.offline() > 0) {

@@ -17,6 +17,7 @@ final class HousekeepingLoop implements AutoCloseable {
     private static final long ROLL_EVERY_MS = 10_000;
     private static final long CHECKPOINT_EVERY_MS = 60_000;
     private static final long WATERMARKS_EVERY_MS = 5_000;
+    private static final long FULL_RETENTION_EVERY_MS = 5_000;
     private static final long REMOVE_EVERY_MS = 1_000;
     private static final long EXPIRE_EVERY_MS = 600_000;
     private static final long FLUSH_EVERY_MS = 500;
@@ -52,12 +53,19 @@ final class HousekeepingLoop implements AutoCloseable {
         every(ROLL_EVERY_MS, "rolling segments", () -> partitions.rollDue(clock.millis()));
         every(EXPIRE_EVERY_MS, "forgetting idle producers", () -> partitions.expireProducers(settled.millis()));
         every(retentionEveryMs, "deleting old segments", () -> partitions.retain(settled.millis()));
+        every(FULL_RETENTION_EVERY_MS, "Deleting old segments for a full disk", this::retainIfFull);
         every(REMOVE_EVERY_MS, "removing files of deleted segments", logs::removeDeleted);
         every(CHECKPOINT_EVERY_MS, "writing checkpoints", logs::checkpoint);
         every(FLUSH_EVERY_MS, "forcing what is due by flush.ms", () -> logs.flushDue(clock.millis()));
         every(HEAL_EVERY_MS, "opening what is offline", () -> logs.heal(clock.millis()));
         every(RECONCILE_EVERY_MS, "looking for partitions that are back", partitions::reconcile);
         every(MOVE_EVERY_MS, "looking for logs that move", moves::look);
+    }
+
+    private void retainIfFull() {
+        if (!partitions.fullDisks().isEmpty()) {
+            partitions.retain(settled.millis());
+        }
     }
 
     /** A failure is told and tried again next time; it must not end the schedule. */

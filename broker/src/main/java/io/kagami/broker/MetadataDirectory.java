@@ -1,6 +1,7 @@
 package io.kagami.broker;
 
 import io.kagami.broker.adopt.Adoption;
+import io.kagami.broker.disk.ReserveFile;
 import io.kagami.log.LogDirectories;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,6 +15,7 @@ final class MetadataDirectory {
         if (config.logDirs().size() == 1) {
             Files.createDirectories(config.logDirs().get(0));
         }
+        ReserveFile.releaseForStart(config.logDirs(), config.metadataDir());
         config.logDirs().forEach(Adoption::refuseUnfinished);
         Adoption.refuseKafkaMetadata(config.metadataDir());
         requireMetadataOfLogs(config);

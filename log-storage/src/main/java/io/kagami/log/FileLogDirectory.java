@@ -2,6 +2,7 @@ package io.kagami.log;
 
 import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.FileReason;
 import io.kagami.log.segment.Damage;
@@ -122,6 +123,10 @@ public final class FileLogDirectory implements LogDirectory {
 
     Path root() {
         return root;
+    }
+
+    DiskSpace space() {
+        return disk.space(root);
     }
 
     /** @param refusals logs that must not be opened, and why */
@@ -397,7 +402,8 @@ public final class FileLogDirectory implements LogDirectory {
 
     @Override
     public void removeDeleted() {
-        removed.sweep(clock.millis());
+        // A full disk cannot wait for file.delete.delay.ms.
+        removed.sweep(space().isFull() ? Long.MAX_VALUE : clock.millis());
     }
 
     @Override

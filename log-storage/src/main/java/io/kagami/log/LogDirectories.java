@@ -88,7 +88,8 @@ public final class LogDirectories implements LogDirectory {
         return open(new FileDisk(), paths, options, clock, recoveryThreads);
     }
 
-    static LogDirectories open(
+    /** As the other, on this disk. */
+    public static LogDirectories open(
             Disk disk,
             List<Path> paths,
             Function<LogName, LogOptions> options,
@@ -352,7 +353,10 @@ public final class LogDirectories implements LogDirectory {
     /** Counts the log that is about to be created, so that those created at the same time spread as well. */
     private synchronized FileLogDirectory placeFor(LogName name, List<FileLogDirectory> candidates) {
         FileLogDirectory emptiest = Collections.min(
-                candidates, Comparator.comparing(FileLogDirectory::troubled).thenComparingInt(FileLogDirectory::count));
+                candidates,
+                Comparator.comparing(FileLogDirectory::troubled)
+                        .thenComparing(directory -> directory.space().level())
+                        .thenComparingInt(FileLogDirectory::count));
         FileLogDirectory found = moves.wished(name)
                 .flatMap(this::at)
                 .filter(candidates::contains)

@@ -7,6 +7,7 @@ import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.FileReason;
+import io.kagami.log.disk.SpaceFloor.Writer;
 import io.kagami.log.segment.FileNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -221,6 +222,7 @@ public final class LogMoves {
             if (move.dropped) {
                 throw new Pace.Stopped();
             }
+            requireSpace(move, bytes);
         };
         try {
             return directories.get(name).orElse(null) instanceof SegmentedLog log
@@ -243,6 +245,12 @@ public final class LogMoves {
 
     private boolean advance(Move move, SegmentedLog log, Pace pace, Executor writer, Consumer<PartitionLog> moved)
             throws IOException, Pace.Stopped {
+        if (move.copy.missing(log.view()) > move.to.space().room()) {
+            throw new StorageFault(
+                    "log " + move.name + " does not fit above the free-space floor of " + move.to.root()
+                            + "; free space there, or cancel the move",
+                    null);
+        }
         int cuts = log.recovery().cuts();
         try {
             move.copy.follow(log.view(), pace);
@@ -267,6 +275,14 @@ public final class LogMoves {
                 return false; // of course it found less than it was told
             }
             throw e;
+        }
+    }
+
+    /** Other writers may use up the room that the copy had at its start. */
+    private static void requireSpace(Move move, long stepBytes) {
+        if (!move.to.space().admits(Writer.LEADER, stepBytes)) {
+            throw new StorageFault(
+                    "cannot copy log " + move.name + ": " + move.to.space().usage(), null);
         }
     }
 

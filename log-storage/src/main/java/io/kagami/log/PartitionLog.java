@@ -9,6 +9,7 @@ import io.kagami.log.clean.core.RetentionPlan;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerTable;
+import io.kagami.log.disk.DiskSpace;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -151,4 +152,9 @@ public interface PartitionLog {
 
     /** The writer will not call again: a log that is offline may be opened anew from now on. */
     void retire();
+
+    /** The free space of its log directory. The log does not consult it: a writer claims its bytes before it appends. Any thread. */
+    default DiskSpace space() {
+        return DiskSpace.UNLIMITED;
+    }
 }

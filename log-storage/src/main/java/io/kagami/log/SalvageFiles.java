@@ -4,7 +4,9 @@ import io.kagami.log.core.BatchHeader;
 import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
+import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.FileReason;
+import io.kagami.log.disk.SpaceFloor.Writer;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -32,9 +34,11 @@ final class SalvageFiles {
 
     private final Disk disk;
     private final Path root;
+    private final DiskSpace space;
 
     SalvageFiles(Disk disk, Path root) {
         this.disk = disk;
+        this.space = disk.space(root);
         this.root = root.toAbsolutePath().normalize();
     }
 
@@ -74,6 +78,7 @@ final class SalvageFiles {
         return store(log, from, to, (temporary, digest) -> {
                     digest.update(bytes.duplicate());
                     try (DiskFile out = disk.open(temporary)) {
+                        requireSpace(bytes.remaining());
                         out.write(bytes.duplicate(), 0);
                         out.force();
                     }
@@ -109,10 +114,27 @@ final class SalvageFiles {
             disk.forceDirectory(root);
             return Optional.of(new SalvageFile(file, sha256, bytes));
         } catch (IOException e) {
+            discard(temporary, e);
             throw new StorageFault(
                     "cannot keep the batches of " + log.name() + " from offset " + from + " to " + to + " in " + file
                             + ": " + FileReason.of(e),
                     e);
+        }
+    }
+
+    private void requireSpace(int bytes) throws IOException {
+        if (!space.admits(Writer.REWRITE, bytes)) {
+            throw new IOException(
+                    "No space left for the copy; free space on this disk, or set the mirror config salvage=false");
+        }
+    }
+
+    /** An incomplete copy would keep the disk full. */
+    private void discard(Path temporary, IOException failure) {
+        try {
+            disk.delete(temporary);
+        } catch (IOException e) {
+            failure.addSuppressed(e);
         }
     }
 
@@ -136,6 +158,7 @@ final class SalvageFiles {
                     chunk = bytesOf(slice);
                 }
                 digest.update(chunk.duplicate());
+                requireSpace(chunk.remaining());
                 out.write(chunk.duplicate(), bytes);
                 bytes += chunk.remaining();
                 offset = nextOffset(chunk);

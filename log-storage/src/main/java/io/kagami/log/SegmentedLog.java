@@ -19,6 +19,7 @@ import io.kagami.log.core.ProducerFault.Reason;
 import io.kagami.log.core.ProducerTable;
 import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.segment.Segment;
 import io.kagami.log.segment.SegmentList;
 import java.io.IOException;
@@ -48,6 +49,7 @@ final class SegmentedLog implements PartitionLog {
     private final SegmentChain chain;
     private final RecoveryPoint recovery;
     private final LogCleaning cleaning;
+    private final DiskSpace space;
     private volatile LogOptions options;
     private long startOffset;
     private long endOffset;
@@ -87,6 +89,7 @@ final class SegmentedLog implements PartitionLog {
         this.producers = state.producers();
         this.snapshots = state.snapshots();
         this.fence = new Fence(name, directory);
+        this.space = disk.space(directory.getParent());
         this.forcedMs = clock.millis();
         publish();
     }
@@ -99,6 +102,11 @@ final class SegmentedLog implements PartitionLog {
     @Override
     public UUID topicId() {
         return topicId;
+    }
+
+    @Override
+    public DiskSpace space() {
+        return space;
     }
 
     @Override
@@ -423,6 +431,11 @@ final class SegmentedLog implements PartitionLog {
     public void deleteBelow(long offset) {
         advanceStart(offset);
         recovery.writeStart();
+        if (startOffset == endOffset && chain.active().size() > 0) {
+            // Otherwise a log of one segment would free no space.
+            roll(clock.millis());
+            dropBelowStart();
+        }
     }
 
     /** Also segments that were appended to when the start passed them, and were kept for that. */

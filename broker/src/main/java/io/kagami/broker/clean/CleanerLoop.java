@@ -1,5 +1,6 @@
 package io.kagami.broker.clean;
 
+import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.partition.Cleanable;
 import io.kagami.log.StorageFault;
 import io.kagami.log.clean.BatchRewriter;
@@ -7,6 +8,7 @@ import io.kagami.log.clean.Cleaned;
 import io.kagami.log.clean.CleaningFailed;
 import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Pace;
+import io.kagami.log.disk.SpaceFloor.Writer;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.HashSet;
@@ -114,7 +116,7 @@ public final class CleanerLoop implements AutoCloseable {
         Cleanable log = next.get();
         try {
             long begunMs = clock.millis();
-            Compactor compactor = new Compactor(rewriter, pace, settings.limits());
+            Compactor compactor = new Compactor(rewriter, withinSpace(log), settings.limits());
             Cleaned cleaned = log.log().compact(compactor, begunMs, log.bound(), log.loop());
             told(log, cleaned, clock.millis() - begunMs);
             state.done(log, cleaned.kind() == Cleaned.Kind.DONE, clock.millis(), settings.backoffMs());
@@ -126,6 +128,17 @@ public final class CleanerLoop implements AutoCloseable {
             failed(log, e); // a bug, or an error of the platform: the other logs must not suffer
         }
         return true;
+    }
+
+    /** Ends a compaction before its output takes the space of the followers. It is tried again after the backoff. */
+    private Pace withinSpace(Cleanable log) {
+        Writer writer = OwnTopics.contains(log.log().name().topic()) ? Writer.INTERNAL_CLEANER : Writer.REWRITE;
+        return bytes -> {
+            pace.spent(bytes);
+            if (!log.log().space().admits(writer, bytes)) {
+                throw new Pace.Stopped();
+            }
+        };
     }
 
     private void told(Cleanable log, Cleaned cleaned, long tookMs) {

@@ -189,6 +189,12 @@ enum BrokerKey {
             Update.READ_ONLY,
             "Log directories, comma-separated, ideally one per disk. Required unless log.dir is set."),
     LOG_DIR("log.dir", "", any(ConfigDef.Type.LIST), Update.READ_ONLY, "Log directory, used if log.dirs is unset."),
+    MIN_FREE_BYTES(
+            "log.disk.min.free.bytes",
+            "-1",
+            longs(-1),
+            Update.DYNAMIC,
+            "Free space at which a log directory stops taking records. -1 means 2% of the disk, between 256 MiB and 4 GiB, but at most a quarter of it. 0 disables the floor."),
     METADATA_LOG_DIR(
             "metadata.log.dir",
             "",

@@ -2,6 +2,7 @@ package io.kagami.broker.config;
 
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.ConfigFault;
+import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.net.SocketServer;
 import java.util.ArrayList;
@@ -49,6 +50,16 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
     /** The limit on bytes fetched for throttled replicas, or {@code Long.MAX_VALUE}. */
     public long followerBytesPerSecond() {
         return rate(FOLLOWER_THROTTLE);
+    }
+
+    /** The free-space floor of the log directories, as {@link io.kagami.log.disk.SpaceFloor#bytes} takes it. */
+    public long minFreeBytes() {
+        String key = BrokerKey.MIN_FREE_BYTES.key();
+        BrokerSetting setting = file.shown().get(key);
+        String configured = setting == null || setting.inFile() == null
+                ? BrokerKey.MIN_FREE_BYTES.defaultValue()
+                : setting.inFile();
+        return Long.parseLong(changed.getOrDefault(key, configured).trim());
     }
 
     private long rate(String key) {

@@ -58,6 +58,7 @@ public final class BrokerMirrors implements AutoCloseable {
     public record StoreOptions(int partitions, int replicas, int topicReplicas) {}
 
     private final Cluster cluster;
+    private final Partitions partitions;
     private final NodeCalls calls;
     private final List<InternalTopic> internalTopics;
     private final StateStore states;
@@ -84,6 +85,7 @@ public final class BrokerMirrors implements AutoCloseable {
             SalvageLoop salvage,
             Supplier<EngineOptions> options) {
         this.cluster = cluster;
+        this.partitions = partitions;
         this.calls = calls;
         this.internalTopics = internalTopics;
         this.states = states;
@@ -250,7 +252,8 @@ public final class BrokerMirrors implements AutoCloseable {
     /** Of the private mirror RPCs, by api key. */
     public Map<Short, Handler> handlers(ConfigAdmission admission) {
         Map<Short, Handler> handlers = new HashMap<>(new MirrorHandler(cluster, engine, admission).handlers());
-        handlers.putAll(new InspectionHandler(cluster, inspections, admission, verifier::verify).handlers());
+        handlers.putAll(new InspectionHandler(cluster, inspections, admission, partitions::fullDisks, verifier::verify)
+                .handlers());
         handlers.put(PrivateApi.NODE_CALLS.key(), calls::handle);
         handlers.put(PrivateApi.READ_MIRROR_LEDGER.key(), new LedgerHandler(cluster, ledger));
         handlers.putAll(new StateHandler(cluster, states, local).handlers());

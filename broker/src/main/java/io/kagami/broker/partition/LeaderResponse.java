@@ -24,6 +24,11 @@ public record LeaderResponse(
         ByteBuffer records,
         long highWatermark,
         long startOffset) {
+    LeaderResponse withoutRecords() {
+        return new LeaderResponse(
+                leaderEpoch, fetchOffset, outOfRange, diverging, ByteBuffer.allocate(0), highWatermark, startOffset);
+    }
+
     /** On the partition's loop. */
     void applyTo(PartitionLog log, ReplicaRole role) {
         if (outOfRange) {

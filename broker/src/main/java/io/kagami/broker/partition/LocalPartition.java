@@ -56,6 +56,7 @@ final class LocalPartition implements Replica {
     private final FetchWaiters followers = new FetchWaiters();
 
     private final ReplicaRole role;
+    private final SpaceGate space;
     private volatile PartitionLog log;
     /** Who may append when the log can be used. */
     private volatile Mode mode;
@@ -95,12 +96,14 @@ final class LocalPartition implements Replica {
             int leaderEpoch,
             TopicRules rules,
             LocalNode node,
+            SpaceGate space,
             Runnable onTruncated) {
         this.topic = topic;
         this.truncation = new PendingTruncation(node.id(), onTruncated);
         this.topicId = topicId;
         this.number = number;
         this.loop = loop;
+        this.space = space;
         this.log = log;
         this.mode = mode;
         this.offline = log == null || log.offline();
@@ -213,7 +216,7 @@ final class LocalPartition implements Replica {
                     refuseIfOffline();
                     long end = log.view().endOffset();
                     if (response.leaderEpoch() == leaderEpoch && response.fetchOffset() == end && role.settled()) {
-                        response.applyTo(log, role);
+                        space.replicate(this, log, response);
                     }
                     boolean grew = log.view().endOffset() > end;
                     if (grew) {
@@ -310,7 +313,7 @@ final class LocalPartition implements Replica {
                 if (!precondition.getAsBoolean()) {
                     return null;
                 }
-                Appended appended = log.append(batches, leaderEpoch);
+                Appended appended = space.produce(this, log, batches, leaderEpoch);
                 announceAppend();
                 return appended;
             });
@@ -401,7 +404,12 @@ final class LocalPartition implements Replica {
             if (log.view().endOffset() != expectedEndOffset || !role.settled()) {
                 return new AppendOutcome(Result.STALE, position());
             }
-            Appended appended = log.appendMirroredUpTo(leaderEpoch, batches).orElse(null);
+            int bytes = space.claimMirrored(this, log, batches);
+            Result result = bytes < batches.remaining() ? Result.NO_SPACE : Result.APPENDED;
+            if (bytes == 0 && result == Result.NO_SPACE) {
+                return new AppendOutcome(result, position());
+            }
+            Appended appended = space.appendMirrored(this, log, batches, bytes).orElse(null);
             if (appended == null) {
                 return new AppendOutcome(Result.EPOCH_TOO_LOW, position());
             }
@@ -411,7 +419,7 @@ final class LocalPartition implements Replica {
             if (log.flushDue()) {
                 flushed(); // nobody is told that it is safe: the source still has it
             }
-            return new AppendOutcome(Result.APPENDED, position());
+            return new AppendOutcome(result, position());
         });
     }
 
@@ -458,7 +466,12 @@ final class LocalPartition implements Replica {
     @Override
     public CompletionStage<Long> deleteRecords(long beforeOffset) {
         return onLoop(() -> {
-            refuseUnlessWritable();
+            if (mode == Mode.MIRRORED && space.allowsDeletingMirroredRecords()) {
+                refuseIfOffline();
+                refuseUnlessLeader();
+            } else {
+                refuseUnlessWritable();
+            }
             if (!rules.deletes()) {
                 throw new PolicyViolationException(this + " is compacted only: its records are not deleted by offset");
             }

@@ -8,6 +8,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.Failure;
 import io.kagami.broker.core.cluster.ReplicationPolicy;
 import io.kagami.broker.core.cluster.TopicChange;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogDirectory.NewLog;
@@ -57,6 +58,7 @@ public final class PartitionTable implements Partitions {
     private final BiFunction<String, Map<String, String>, LogOptions> logOptions;
     private final Supplier<Map<String, String>> topicDefaults;
     private final LocalNode node;
+    private final SpaceGate space;
     private final CleaningGate cleaning = new CleaningGate();
     private volatile Tables tables = new Tables(Map.of(), Map.of());
     private volatile ClusterImage image = ClusterState.EMPTY;
@@ -85,6 +87,7 @@ public final class PartitionTable implements Partitions {
             Supplier<Map<String, String>> topicDefaults,
             LocalNode node) {
         this.node = node;
+        this.space = new SpaceGate(node);
         this.directory = directory;
         this.removal = new LogRemoval(directory);
         this.loops = loops;
@@ -384,6 +387,7 @@ public final class PartitionTable implements Partitions {
                 topic.partition(number).leaderEpoch(),
                 rules,
                 node,
+                space,
                 () -> onTruncated.run());
     }
 
@@ -588,6 +592,16 @@ public final class PartitionTable implements Partitions {
         if (log.offline()) {
             throw new StorageFault("log " + log.name() + " failed while it was compacted", null);
         }
+    }
+
+    @Override
+    public FullDisks fullDisks() {
+        return space.disks();
+    }
+
+    /** Any thread. */
+    public void fullDisks(FullDisks now) {
+        space.update(now);
     }
 
     public CleaningGate cleaning() {

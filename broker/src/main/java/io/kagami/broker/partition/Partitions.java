@@ -2,6 +2,7 @@ package io.kagami.broker.partition;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.log.SalvageFile;
 import java.nio.ByteBuffer;
 import java.util.Collection;
@@ -45,4 +46,9 @@ public interface Partitions {
 
     /** As {@link io.kagami.log.LogDirectory#keep}: waits for the disk. */
     SalvageFile keep(Partition partition, long from, long to, ByteBuffer bytes);
+
+    /** The full disks of the cluster, as far as this broker knows them. */
+    default FullDisks fullDisks() {
+        return FullDisks.NONE;
+    }
 }

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -43,6 +44,9 @@ final class ReplicaFetcher {
 
     private static final long BACKOFF_MAX_MS = 1_000;
     private static final long RECONNECT_MS = 250;
+
+    /** A follower without room discards the records, but must still learn the leader's log start offset. */
+    private static final long FULL_DISK_MS = 3_000;
 
     /** A replica, and the leader epoch in which it follows this leader. */
     record Assignment(Replica replica, int leaderEpoch) {}
@@ -304,6 +308,8 @@ final class ReplicaFetcher {
         if (failure == null) {
             backoffsMs.remove(id);
             position(id);
+        } else if (Causes.of(failure) instanceof KafkaStorageException) {
+            pause(id, FULL_DISK_MS);
         } else {
             backOff(id, Causes.of(failure).getMessage());
         }

@@ -42,4 +42,9 @@ public interface Disk {
 
     /** The whole file; an {@link IOException} when it is larger than {@code bytesMax}. */
     byte[] readAll(Path file, int bytesMax) throws IOException;
+
+    /** The free space of a log directory. */
+    default DiskSpace space(Path directory) {
+        return DiskSpace.UNLIMITED;
+    }
 }

@@ -12,6 +12,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** The real file system. Knows how many files it has open, against what the process may have. */
@@ -26,6 +27,7 @@ public final class FileDisk implements Disk {
 
     private final AtomicInteger open = new AtomicInteger();
     private final long openMax;
+    private final Function<Path, DiskSpace> spaces;
 
     public FileDisk() {
         this(filesMax());
@@ -33,7 +35,18 @@ public final class FileDisk implements Disk {
 
     /** @param openMax how many files there can be */
     public FileDisk(long openMax) {
+        this(openMax, directory -> DiskSpace.UNLIMITED);
+    }
+
+    /** @param spaces by log directory */
+    public FileDisk(long openMax, Function<Path, DiskSpace> spaces) {
         this.openMax = openMax;
+        this.spaces = spaces;
+    }
+
+    @Override
+    public DiskSpace space(Path directory) {
+        return spaces.apply(directory);
     }
 
     /** How many segments' files this process may have open, if it had no connections; a large number where that is not known. */

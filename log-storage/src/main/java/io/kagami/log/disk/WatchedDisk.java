@@ -73,6 +73,11 @@ public final class WatchedDisk implements Disk {
     }
 
     @Override
+    public DiskSpace space(Path directory) {
+        return disk.space(directory);
+    }
+
+    @Override
     public double crowding() {
         return disk.crowding();
     }

@@ -270,13 +270,22 @@ final class DrainRun {
                         topic, "waiting for the source to confirm end offsets, group offsets and configs"));
     }
 
+    private String fullDisks(String topic) {
+        return mirror.local()
+                .fullDisks()
+                .filter(disks -> statuses.of(topic).stream()
+                        .anyMatch(part -> mirror.local().lacksSpace(part.id())))
+                .map(disks -> "; " + disks + ". A stop without --drain needs no space")
+                .orElse("");
+    }
+
     private void finish(List<String> drained) {
         if (finished) {
             return;
         }
         finished = true;
         Map<String, String> refused = new TreeMap<>();
-        names().forEach(topic -> refused.put(topic, status(topic)));
+        names().forEach(topic -> refused.put(topic, status(topic) + fullDisks(topic)));
         Map<MirrorPartition, StopFigures> confirmed = new HashMap<>();
         for (String topic : drained) {
             refused.remove(topic);

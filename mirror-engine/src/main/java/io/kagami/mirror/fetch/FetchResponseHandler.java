@@ -47,6 +47,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
     private final CompactionWatch compaction;
     private final TailCheck tails;
     private final BlockedLogs blocked;
+    private final FullLogs full;
 
     FetchResponseHandler(
             MirrorContext mirror,
@@ -56,8 +57,10 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             LogStartFollower starts,
             RecreatedTopics recreation,
             BatchProbe probe,
-            BlockedLogs blocked) {
+            BlockedLogs blocked,
+            FullLogs full) {
         this.blocked = blocked;
+        this.full = full;
         this.mirror = mirror;
         this.source = source;
         this.fetchers = fetchers;
@@ -311,6 +314,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
                         fetchers.detach(part); // reattached below, at the actual log end offset
                     }
                 }
+                case NO_SPACE -> full.hold(part);
                 case NOT_MIRRORED -> {
                     if (current) {
                         fetchers.leaderError(part, false);

@@ -40,7 +40,9 @@ public interface LocalPartitions {
         /** The partition is not in mirror mode any more, or its topic id changed: dropped. */
         NOT_MIRRORED,
         /** A batch has an epoch above the local leader epoch: nothing was appended. */
-        EPOCH_TOO_LOW
+        EPOCH_TOO_LOW,
+        /** A disk has no room for all batches. The leading ones may have been appended. */
+        NO_SPACE
     }
 
     record AppendOutcome(Result result, Position position) {}
@@ -51,6 +53,16 @@ public interface LocalPartitions {
     /** How long the thread that writes this log has been blocked in one task, normally by its disk; 0 if it is idle. */
     default long blockedMs(MirrorPartition partition) {
         return 0;
+    }
+
+    /** Whether a full disk, of any node, keeps the partition from taking records. Every node can tell. */
+    default boolean lacksSpace(MirrorPartition partition) {
+        return false;
+    }
+
+    /** Names the full disks of the cluster and the remedy; empty if there is none. */
+    default Optional<String> fullDisks() {
+        return Optional.empty();
     }
 
     /** Completes after the writes that are queued for the log now; empty if there are none. */

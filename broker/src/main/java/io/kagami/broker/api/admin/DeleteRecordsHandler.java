@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * DeleteRecords 0-2. Each partition stands for itself; one that is named twice is taken as it was named last, as in Apache Kafka. A mirrored
- * partition follows the source's log start and is refused with INVALID_REQUEST. The response waits until the followers on active brokers
+ * partition follows the source's log start and is refused with INVALID_REQUEST, unless a disk is or recently was full.
+ * The response waits until the followers on active brokers
  * have deleted the records too.
  */
 public final class DeleteRecordsHandler implements Handler {

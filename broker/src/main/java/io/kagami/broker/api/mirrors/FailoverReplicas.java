@@ -2,9 +2,11 @@ package io.kagami.broker.api.mirrors;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationPolicy;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
@@ -16,8 +18,9 @@ import java.util.function.Predicate;
 final class FailoverReplicas {
     private FailoverReplicas() {}
 
-    static List<MirrorFinding> check(ClusterImage image, String mirror, Predicate<String> selected) {
+    static List<MirrorFinding> check(ClusterImage image, FullDisks disks, String mirror, Predicate<String> selected) {
         List<String> blocked = new ArrayList<>();
+        List<String> full = new ArrayList<>();
         List<String> degraded = new ArrayList<>();
         for (TopicImage topic : image.topics().values()) {
             boolean needed = OwnTopics.contains(topic.name())
@@ -26,7 +29,10 @@ final class FailoverReplicas {
             for (int number = 0; needed && number < topic.partitions(); number++) {
                 PartitionImage partition = topic.partition(number);
                 if (partition.isr().size() < partition.replicationFactor()) {
-                    (partition.isr().size() < policy.minIsr(partition) ? blocked : degraded)
+                    PartitionId id = new PartitionId(topic.id(), number);
+                    boolean onFullDisk = partition.replicas().stream()
+                            .anyMatch(replica -> !partition.isr().contains(replica) && disks.isFull(replica, id));
+                    (partition.isr().size() >= policy.minIsr(partition) ? degraded : onFullDisk ? full : blocked)
                             .add(topic.name() + "-" + number);
                 }
             }
@@ -40,6 +46,14 @@ final class FailoverReplicas {
                             null,
                             Texts.some(blocked)
                                     + ": the ISR is below min.insync.replicas, so a failover would wait; start the missing nodes"));
+        }
+        if (!full.isEmpty()) {
+            findings.add(new MirrorFinding(
+                    Severity.ERROR,
+                    "REPLICAS",
+                    null,
+                    Texts.some(full)
+                            + ": the ISR is below min.insync.replicas, so a failover would wait; free the full disks"));
         }
         if (!degraded.isEmpty()) {
             findings.add(

@@ -3,6 +3,7 @@ package io.kagami.broker.api.mirrors;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterRules;
+import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.broker.net.ErrorResponses;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.core.Drain;
@@ -32,6 +33,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 
 /** PlanClusterMirror, CheckClusterMirror, VerifyMirrorTopics and VerifyMirrorRecords, version 0. None of them changes a mirror. */
@@ -39,16 +42,19 @@ public final class InspectionHandler {
     private final Cluster cluster;
     private final Inspections inspections;
     private final ConfigAdmission admission;
+    private final Supplier<FullDisks> fullDisks;
     private final Function<VerifyMirrorRecordsRequest, CompletionStage<VerifyMirrorRecordsResponse>> records;
 
     public InspectionHandler(
             Cluster cluster,
             Inspections inspections,
             ConfigAdmission admission,
+            Supplier<FullDisks> fullDisks,
             Function<VerifyMirrorRecordsRequest, CompletionStage<VerifyMirrorRecordsResponse>> records) {
         this.cluster = cluster;
         this.inspections = inspections;
         this.admission = admission;
+        this.fullDisks = fullDisks;
         this.records = records;
     }
 
@@ -125,8 +131,11 @@ public final class InspectionHandler {
                 findings.add(new MirrorFinding(
                         Severity.ERROR, "REPLICAS", null, cluster.quorum().problem()));
             }
-            findings.addAll(FailoverReplicas.check(
-                    cluster.image(), request.mirror(), TopicSelector.of(topics.topics(), topics.exclude())::matches));
+            Predicate<String> selected = TopicSelector.of(topics.topics(), topics.exclude())::matches;
+            FullDisks disks = fullDisks.get();
+            FailoverDisks.check(cluster.image(), disks, request.mirror(), selected)
+                    .ifPresent(findings::add);
+            findings.addAll(FailoverReplicas.check(cluster.image(), disks, request.mirror(), selected));
             return new CheckClusterMirrorResponse(
                     (short) 0, null, checked.topics(), checked.partitions(), checked.lagMs(), findings);
         });

@@ -1,0 +1,184 @@
+package io.kagami.broker.partition;
+
+import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.replication.FullDisks;
+import io.kagami.log.Appended;
+import io.kagami.log.PartitionLog;
+import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.BatchWalker;
+import io.kagami.log.disk.DiskSpace;
+import io.kagami.log.disk.SpaceFloor.Writer;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.apache.kafka.common.errors.KafkaStorageException;
+
+/**
+ * Stops the appends of records at the free-space floor, and leaves the logs online. Internal topics and control batches always pass. One gate
+ * serves all partitions of a broker; the appends run on their loops.
+ */
+final class SpaceGate {
+    /** How long after a disk was full the records of mirror topics can still be deleted, so that a command for many partitions can finish. */
+    private static final long DELETION_GRACE_MS = 600_000;
+
+    private static final long REPLICATION_TIMEOUT_MS = 30_000;
+
+    private final LocalNode node;
+
+    /**
+     * The bytes that followers have yet to copy of what mirrors appended here. Other leaders are about as far ahead of this node, so mirrors
+     * leave that much room: equal disks then reach the floor together, and no follower is left without space for its leader's log.
+     */
+    private final AtomicLong unreplicatedBytes = new AtomicLong();
+
+    private volatile FullDisks disks = FullDisks.NONE;
+    private volatile long deletableUntilMs = Long.MIN_VALUE;
+
+    SpaceGate(LocalNode node) {
+        this.node = node;
+    }
+
+    FullDisks disks() {
+        return disks;
+    }
+
+    void update(FullDisks now) {
+        if (!now.isEmpty()) {
+            deletableUntilMs = node.nowMs().getAsLong() + DELETION_GRACE_MS;
+        }
+        disks = now;
+    }
+
+    boolean allowsDeletingMirroredRecords() {
+        return node.nowMs().getAsLong() < deletableUntilMs;
+    }
+
+    /**
+     * Appends the batches of a producer or a coordinator.
+     *
+     * @throws KafkaStorageException if a disk is full; clients retry it
+     */
+    Appended produce(Replica replica, PartitionLog log, ByteBuffer batches, int leaderEpoch) {
+        if (OwnTopics.contains(replica.topic()) || onlyControl(batches)) {
+            return log.append(batches, leaderEpoch);
+        }
+        DiskSpace space = log.space();
+        int bytes = batches.remaining();
+        if (lacksReplicas(replica) || !space.claim(Writer.LEADER, bytes)) {
+            throw refusal(replica, space);
+        }
+        return write(space, bytes, () -> log.append(batches, leaderEpoch));
+    }
+
+    /** How many leading bytes of a mirror's batches may be appended now. Unless it is 0, {@link #appendMirrored} must follow. */
+    int claimMirrored(Replica replica, PartitionLog log, ByteBuffer batches) {
+        if (lacksReplicas(replica)) {
+            return 0;
+        }
+        DiskSpace space = log.space();
+        long unreplicated = unreplicatedBytes.get();
+        long shareBytes = (space.room() - unreplicated) / (1 + followers(replica));
+        int bytes = batches.remaining() <= shareBytes ? batches.remaining() : prefix(batches, shareBytes);
+        if (bytes > shareBytes && unreplicated > 0) {
+            return 0;
+        }
+        return space.claim(Writer.LEADER, bytes) ? bytes : 0;
+    }
+
+    /** As {@link PartitionLog#appendMirroredUpTo}, for the bytes that were claimed. */
+    Optional<Appended> appendMirrored(Replica replica, PartitionLog log, ByteBuffer batches, int bytes) {
+        ByteBuffer claimed = batches.slice(batches.position(), bytes);
+        Optional<Appended> appended =
+                write(log.space(), bytes, () -> log.appendMirroredUpTo(replica.leaderEpoch(), claimed));
+        long copiesBytes = (long) bytes * followers(replica);
+        if (appended.isPresent() && copiesBytes > 0) {
+            unreplicatedBytes.addAndGet(copiesBytes);
+            replica.committed(replica.tenure(), appended.get().endOffset(), REPLICATION_TIMEOUT_MS)
+                    .whenComplete((committed, abandoned) -> unreplicatedBytes.addAndGet(-copiesBytes));
+        }
+        return appended;
+    }
+
+    /**
+     * Applies a leader's response. Without room for its records, the follower still moves its log start offset, which is how it gets room.
+     *
+     * @throws KafkaStorageException if the records were left out
+     */
+    void replicate(Replica replica, PartitionLog log, LeaderResponse response) {
+        ReplicaRole role = replica.role();
+        int bytes = response.records().remaining();
+        if (bytes == 0 || OwnTopics.contains(replica.topic()) || onlyControl(response.records())) {
+            response.applyTo(log, role);
+            return;
+        }
+        DiskSpace space = log.space();
+        boolean claimed = space.claim(Writer.FOLLOWER, bytes)
+                || (disks.needs(node.id(), replica.id(), role.image(), role.minIsr())
+                        && space.claim(Writer.NEEDED_FOLLOWER, bytes));
+        if (!claimed) {
+            response.withoutRecords().applyTo(log, role);
+            throw refusal(replica, space);
+        }
+        try {
+            response.applyTo(log, role);
+        } finally {
+            space.release(bytes);
+        }
+    }
+
+    /** A partition has no replicas in metadata without registered brokers. */
+    private static int followers(Replica replica) {
+        return Math.max(0, replica.role().image().replicas().size() - 1);
+    }
+
+    private boolean lacksReplicas(Replica replica) {
+        FullDisks known = disks;
+        ReplicaRole role = replica.role();
+        return !known.isEmpty() && known.lacksReplicas(replica.id(), role.image(), role.minIsr());
+    }
+
+    private static <T> T write(DiskSpace space, int claimedBytes, Supplier<T> append) {
+        try {
+            return append.get();
+        } finally {
+            space.release(claimedBytes);
+        }
+    }
+
+    /** The first refusal comes before the disk is among the known ones. */
+    private KafkaStorageException refusal(Replica replica, DiskSpace space) {
+        String cause = space.isFull()
+                ? "full disk on node " + node.id() + ": " + space.usage() + ". " + FullDisks.REMEDY
+                : disks.describe().orElse("a disk was full");
+        return new KafkaStorageException(replica + " takes no records: " + cause + ".");
+    }
+
+    private static boolean onlyControl(ByteBuffer batches) {
+        for (int at = batches.position(); at < batches.limit(); at += BatchHeader.sizeInBytes(batches, at)) {
+            if (BatchWalker.faultOrTorn(batches, at) != null
+                    || BatchHeader.magic(batches, at) < 2
+                    || !BatchHeader.control(batches, at)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** The size of the whole batches within the limit, but at least of the first. The log refuses malformed ones, so they are left in. */
+    private static int prefix(ByteBuffer batches, long bytesMax) {
+        int bytes = 0;
+        while (bytes < batches.remaining()) {
+            int at = batches.position() + bytes;
+            if (BatchWalker.faultOrTorn(batches, at) != null) {
+                return batches.remaining();
+            }
+            int next = bytes + BatchHeader.sizeInBytes(batches, at);
+            if (bytes > 0 && next > bytesMax) {
+                break;
+            }
+            bytes = next;
+        }
+        return bytes;
+    }
+}
