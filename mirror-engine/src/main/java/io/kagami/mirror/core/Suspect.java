@@ -1,6 +1,7 @@
 package io.kagami.mirror.core;
 
 import io.kagami.protocol.MirrorMessages.MissingRecord;
+import java.util.Arrays;
 
 /**
  * A record or a transaction on a replica that {@link VisibilityCheck} follows from one chunk to the next. The client carries it as a
@@ -12,18 +13,23 @@ import io.kagami.protocol.MirrorMessages.MissingRecord;
 public record Suspect(int broker, Kind kind, long offset, int hash) {
     private static final int KIND_BITS = 3;
 
-    /** The order is part of the encoding. */
     public enum Kind {
         /** A visible record that the source no longer has. */
-        RECORD,
+        RECORD(0),
         /** A transaction that the replica shows. */
-        COMMITTED,
+        COMMITTED(1),
         /** A transaction that the replica hides. */
-        ABORTED,
+        ABORTED(2),
         /** A transaction whose outcome the replica does not know yet. */
-        OPEN,
+        OPEN(3),
         /** As {@link #OPEN}, but the source has compacted its first batch, so it has ended there. */
-        ORPHANED
+        ORPHANED(4);
+
+        private final int code;
+
+        Kind(int code) {
+            this.code = code;
+        }
     }
 
     static int hashOf(int hashCode) {
@@ -31,15 +37,18 @@ public record Suspect(int broker, Kind kind, long offset, int hash) {
     }
 
     public MissingRecord encode() {
-        return new MissingRecord(~broker, offset, hash << KIND_BITS | kind.ordinal());
+        return new MissingRecord(~broker, offset, hash << KIND_BITS | kind.code);
     }
 
     /** Requires {@link MissingRecord#isSuspect()}. An unknown kind becomes one that is never reported. */
     public static Suspect decode(MissingRecord record) {
-        int kind = record.keyHash() & ((1 << KIND_BITS) - 1);
+        int code = record.keyHash() & ((1 << KIND_BITS) - 1);
         return new Suspect(
                 ~record.broker(),
-                kind < Kind.values().length ? Kind.values()[kind] : Kind.OPEN,
+                Arrays.stream(Kind.values())
+                        .filter(kind -> kind.code == code)
+                        .findAny()
+                        .orElse(Kind.OPEN),
                 record.offset(),
                 record.keyHash() >>> KIND_BITS);
     }
