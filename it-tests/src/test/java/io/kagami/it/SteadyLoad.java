@@ -42,12 +42,16 @@ final class SteadyLoad implements AutoCloseable {
     private final Queue<Exception> failures = new ConcurrentLinkedQueue<>();
 
     SteadyLoad(ClientProperties client, String topic, int partitions) {
+        this(client, topic, partitions, INTERVAL_MS);
+    }
+
+    SteadyLoad(ClientProperties client, String topic, int partitions, int intervalMs) {
         this.client = client;
         this.topic = topic;
         this.partitions = partitions;
         this.newest = new AtomicLongArray(partitions);
         this.producer = Fill.producer(client.address(), client.configs());
-        var unused = sender.scheduleWithFixedDelay(this::send, 0, INTERVAL_MS, TimeUnit.MILLISECONDS);
+        var unused = sender.scheduleWithFixedDelay(this::send, 0, intervalMs, TimeUnit.MILLISECONDS);
     }
 
     private void send() {
