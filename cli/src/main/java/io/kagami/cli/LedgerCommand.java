@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         abbreviateSynopsis = true,
         description = "Show the loss ledger: offset ranges that were truncated or could"
-                + " not be mirrored, and their backup files.",
+                + " not be mirrored, their backup files, and the unclean elections and recoveries of this cluster.",
         footer = {"  kagami ledger --mirror prod", "  kagami ledger --topics 'orders.*' --json"})
 final class LedgerCommand implements Callable<Integer> {
     @Option(

@@ -30,9 +30,9 @@ final class LedgerRows {
             Map<?, ?> salvaged = entry.get("salvaged") instanceof Map<?, ?> file ? file : null;
             table.row(
                     time(entry.get("timeMs")),
-                    text(entry.get("mirror")),
-                    text(entry.get("topic")),
-                    text(entry.get("partition")),
+                    name(entry.get("mirror")),
+                    name(entry.get("topic")),
+                    "".equals(entry.get("topic")) ? "-" : text(entry.get("partition")),
                     text(entry.get("kind")),
                     number(entry.get("firstOffset")),
                     last(entry),
@@ -42,6 +42,11 @@ final class LedgerRows {
                     salvaged == null ? "-" : text(salvaged.get("broker")));
         }
         return table;
+    }
+
+    /** An entry about the cluster has no mirror and no topic. */
+    private static String name(Object value) {
+        return "".equals(value) ? "-" : text(value);
     }
 
     /** Some entries name a place, not a range. */
@@ -125,7 +130,7 @@ final class LedgerRows {
     }
 
     private static String time(Object ms) {
-        return ms instanceof Long value
+        return ms instanceof Long value && value >= 0
                 ? Instant.ofEpochMilli(value).truncatedTo(ChronoUnit.SECONDS).toString()
                 : Numbers.UNKNOWN;
     }

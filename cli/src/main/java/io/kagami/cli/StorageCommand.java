@@ -13,7 +13,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "storage",
         mixinStandardHelpOptions = true,
-        subcommands = {StorageCommand.Adopt.class, StorageCommand.AddScram.class},
+        subcommands = {StorageCommand.Adopt.class, StorageCommand.AddScram.class, StorageCommand.Recover.class},
         description = "Manage the log directories of a stopped broker.",
         footer = {"  kagami storage adopt /var/lib/kafka --config kagami.properties"})
 final class StorageCommand implements Runnable {
@@ -123,6 +123,49 @@ final class StorageCommand implements Runnable {
         public void run() {
             throw new ParameterException(
                     spec.commandLine(), "Run this command with the launcher: bin/kagami storage add-scram ...");
+        }
+    }
+
+    @Command(
+            name = "recover",
+            mixinStandardHelpOptions = true,
+            sortOptions = false,
+            description = {
+                "Make a stopped voter the only one, after a majority of the voters is permanently lost.",
+                "All replicas move to the survivors, and whatever only the lost nodes had is lost. Mirrors, ACLs, credentials,"
+                        + " group offsets and receipts stay. Stop all remaining nodes first. To finish an interrupted recovery, run the same command again."
+            },
+            footer = {
+                "  # List what may be lost, then recover",
+                "  kagami storage recover --config kagami.properties",
+                "  kagami storage recover --config kagami.properties --yes"
+            })
+    @SuppressWarnings("UnusedVariable") // the fields are there for the help text
+    static final class Recover implements Runnable {
+        @Option(
+                names = "--config",
+                paramLabel = "FILE",
+                description = "Properties file of the surviving voter.",
+                required = true)
+        private Path config;
+
+        @Option(
+                names = "--survivors",
+                paramLabel = "ID",
+                split = ",",
+                description = "Further nodes that keep their data (default: none).")
+        private List<Integer> survivors;
+
+        @Option(names = "--yes", description = "Perform the recovery (default: dry run).")
+        private boolean yes;
+
+        @Spec
+        private CommandSpec spec;
+
+        @Override
+        public void run() {
+            throw new ParameterException(
+                    spec.commandLine(), "Run this command with the launcher: bin/kagami storage recover ...");
         }
     }
 }

@@ -59,6 +59,7 @@ class CompletionTest {
             e                                                     | exit
             salvage _                                             | list produce read
             help storage a                                        | add-scram adopt
+            help storage r                                        | recover
             mirrors --pau                                         | --pause
             mirrors --stop --pau                                  | ''
             mirrors --json --js                                   | ''
@@ -117,6 +118,6 @@ class CompletionTest {
     void theScriptsKnowNestedCommandsOptionsAndChoices(String dialect) {
         ShellRun cli = new ShellRun();
         assertThat(cli.run("completion", dialect)).isZero();
-        assertThat(cli.out()).contains("add-scram", "--drain", "--from-offset", "cluster-mirrors");
+        assertThat(cli.out()).contains("add-scram", "--survivors", "--drain", "--from-offset", "cluster-mirrors");
     }
 }

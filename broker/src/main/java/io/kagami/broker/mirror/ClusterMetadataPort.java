@@ -131,7 +131,7 @@ final class ClusterMetadataPort implements LocalCluster {
     /** A single node ignores {@code default.replication.factor} here, because a server file from a cluster must not keep it from mirroring. */
     @Override
     public int replicationFactor() {
-        return leadership.singleNode() ? 1 : replicationFactor;
+        return leadership.singleNode() ? 1 : cluster.image().defaultReplicationFactor(replicationFactor);
     }
 
     private Placement placement() {

@@ -2,6 +2,7 @@ package io.kagami.broker.mirror;
 
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.mirror.IncidentEntries;
 import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -55,6 +57,21 @@ final class LedgerHandler implements Handler {
                     -1));
         }
         Set<String> topics = new HashSet<>(asked.topics());
+        if (!asked.receipts() && asked.fromOffset() >= IncidentEntries.FIRST_OFFSET) {
+            IncidentEntries.Page page = IncidentEntries.page(cluster.image().incidents(), asked.fromOffset());
+            return CompletableFuture.completedFuture(new ReadMirrorLedgerResponse(
+                    (short) 0,
+                    null,
+                    page.entries().stream()
+                            .filter(entry -> shows(entry, asked.mirror(), access)
+                                    && (topics.isEmpty()
+                                            || topics.contains(entry.at().topic())))
+                            .map(IncidentEntries.Entry::json)
+                            .toList(),
+                    page.nextOffset()));
+        }
+        boolean incidentsFollow =
+                !asked.receipts() && !cluster.image().incidents().all().isEmpty();
         return ledger.read(asked.fromOffset(), asked.receipts())
                 .thenApply(page -> new ReadMirrorLedgerResponse(
                         (short) 0,
@@ -67,8 +84,20 @@ final class LedgerHandler implements Handler {
                                         && (topics.isEmpty() || topics.contains(line.topic())))
                                 .map(LedgerCalls.Line::text)
                                 .toList(),
-                        page.nextOffset()))
+                        page.nextOffset() < 0 && incidentsFollow ? IncidentEntries.FIRST_OFFSET : page.nextOffset()))
                 .exceptionally(failure -> unreadable(Causes.of(failure)));
+    }
+
+    /** An entry about the cluster or an internal topic belongs to the ledger of every existing mirror. */
+    private boolean shows(IncidentEntries.Entry entry, String mirrorOrNull, Access access) {
+        Predicate<String> visible = mirror -> (mirrorOrNull == null || mirrorOrNull.equals(mirror))
+                && access.allows(AclOperation.DESCRIBE, AclResource.CLUSTER_MIRROR, mirror);
+        if (!entry.at().mirror().isEmpty()) {
+            return visible.test(entry.at().mirror());
+        }
+        return (mirrorOrNull == null && access.allowsOnCluster(AclOperation.DESCRIBE))
+                || (entry.shared()
+                        && cluster.image().mirrors().keySet().stream().anyMatch(visible));
     }
 
     private ReadMirrorLedgerResponse unreadable(Throwable cause) {

@@ -53,15 +53,22 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
             MeterRegistry registry,
             Executor later) {
         this.cluster = cluster;
-        this.meters =
-                new LedgerMeters(registry, () -> partitions.get(topic.name(), 0).isPresent());
+        this.meters = new LedgerMeters(
+                registry,
+                () -> cluster.image().brokers().singleNode()
+                        || partitions.get(topic.name(), 0).isPresent());
         this.shards = new LedShards<>(partitions, topic, clock, later, tenure -> new Index(), loaded -> {});
     }
 
-    /** Opens or closes the log as its leadership is now. */
-    void follow() {
+    /**
+     * Opens or closes the log as its leadership is now.
+     *
+     * @param incidents the number of entries that the metadata adds, by mirror and kind
+     */
+    void follow(Map<String, Map<String, Long>> incidents) {
         shards.follow();
         meters.follow();
+        incidents.forEach((mirror, kinds) -> kinds.forEach((kind, number) -> meters.publish(mirror, kind, number)));
     }
 
     /** Where each identity is; on the loop of the log. */

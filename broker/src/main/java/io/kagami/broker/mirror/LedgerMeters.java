@@ -19,9 +19,13 @@ final class LedgerMeters {
     }
 
     /** Raises a counter to the number of entries. A withdrawn entry does not lower it. */
-    synchronized void publish(String mirror, LedgerEntry.Kind kind, long entries) {
+    void publish(String mirror, LedgerEntry.Kind kind, long entries) {
+        publish(mirror, kind.name(), entries);
+    }
+
+    synchronized void publish(String mirror, String kind, long entries) {
         if (leading.getAsBoolean()) {
-            Counter counter = registry.counter("kagami.mirror.ledger.entries", "mirror", mirror, "kind", kind.name());
+            Counter counter = registry.counter("kagami.mirror.ledger.entries", "mirror", mirror, "kind", kind);
             counters.add(counter);
             counter.increment(Math.max(0, (double) entries - counter.count()));
         }

@@ -1,6 +1,7 @@
 package io.kagami.broker.mirror;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.mirror.IncidentEntries;
 import io.kagami.broker.core.mirror.LedgerJson;
 import io.kagami.broker.mirror.LedgerCalls.Page;
 import io.kagami.broker.partition.Partitions;
@@ -28,9 +29,13 @@ final class LedgerStore implements LossLedger, AutoCloseable {
     private final Cluster cluster;
     private final InternalTopic topic;
     private final LedgerLog local;
+    private final IncidentDating dating;
     private final ShardRouter<LedgerCalls> router;
     /** By mirror, as of the last {@link #refreshCount}. */
     private final Map<String, Map<LedgerEntry.Kind, Long>> counts = new ConcurrentHashMap<>();
+
+    /** The entries that the metadata adds, by mirror and kind. */
+    private volatile Map<String, Map<String, Long>> incidents = Map.of();
 
     LedgerStore(
             Cluster cluster,
@@ -42,6 +47,7 @@ final class LedgerStore implements LossLedger, AutoCloseable {
             Executor later) {
         this.cluster = cluster;
         this.topic = topic;
+        this.dating = new IncidentDating(cluster, clock);
         this.local = new LedgerLog(cluster, partitions, topic, clock, registry, later);
         this.router = new ShardRouter<>(cluster, calls, topic.name(), LedgerCalls.class, local);
     }
@@ -49,7 +55,11 @@ final class LedgerStore implements LossLedger, AutoCloseable {
     /** Partitions must follow the cluster already. */
     void start() {
         cluster.listen((before, after) -> {
-            local.follow();
+            if (!before.incidents().equals(after.incidents())) {
+                incidents = IncidentEntries.counts(after.incidents());
+            }
+            local.follow(incidents);
+            dating.follow();
             counts.keySet().retainAll(after.mirrors().keySet());
         });
     }
@@ -76,6 +86,11 @@ final class LedgerStore implements LossLedger, AutoCloseable {
     @Override
     public Map<LedgerEntry.Kind, Long> count(String mirror) {
         return counts.getOrDefault(mirror, Map.of());
+    }
+
+    @Override
+    public Map<String, Long> countIncidents(String mirror) {
+        return incidents.getOrDefault(mirror, Map.of());
     }
 
     @Override

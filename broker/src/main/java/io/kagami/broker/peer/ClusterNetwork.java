@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -41,11 +42,12 @@ public final class ClusterNetwork implements AutoCloseable {
     private final ControllerApis apis;
     private SocketServer server;
     private String controllerAddress = "";
+    private volatile long recoveryIndex;
 
     private ClusterNetwork(PeerSettings settings, Supplier<String> clusterId, Supplier<Brokers> brokers) {
         this.settings = settings;
         this.brokers = brokers;
-        this.peers = new NettyPeers(settings, clusterId, brokers);
+        this.peers = new NettyPeers(settings, clusterId, brokers, () -> recoveryIndex);
         this.channel = new NettyControllerChannel(settings, clusterId);
         this.apis = new ControllerApis(settings, clusterId, channel::deliver);
     }
@@ -103,13 +105,18 @@ public final class ClusterNetwork implements AutoCloseable {
         LOG.info("Controller listener {} is open, advertised as {}", listener, controllerAddress);
     }
 
-    private static void checkLogin(String listener, ClientSecurity login) {
+    static void checkLogin(String listener, ClientSecurity login) {
         try {
             login.prepare();
         } catch (SecurityFault e) {
             throw new ConfigFault(
                     "listener " + listener + ": this node cannot log in to other nodes: " + e.getMessage(), e);
         }
+    }
+
+    /** Sets the metadata index of the cluster's last recovery, or 0. It cannot change while a node runs. */
+    public void recoveredAt(long index) {
+        recoveryIndex = index;
     }
 
     public Peers peers() {
@@ -146,6 +153,9 @@ public final class ClusterNetwork implements AutoCloseable {
 
     /** Follows an ApiVersions exchange on a broker's listener, and exempts another broker from connection limits and quotas. */
     public ApiMessage recognizePeer(Request request, Session session, ApiMessage response) {
+        if (PeerHandshake.crossesRecovery(request, recoveryIndex)) {
+            return new ApiVersionsResponseData().setErrorCode(Errors.INCONSISTENT_CLUSTER_ID.code());
+        }
         if (session.listener().equals(settings.interBrokerListener())
                 && PeerHandshake.proves(request, response, session)) {
             session.recognizeAsBroker();

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.ApiMessage;
 
@@ -40,14 +41,17 @@ final class NettyPeers implements Peers, AutoCloseable {
     private final ClientOptions options;
     private final Supplier<String> clusterId;
     private final Supplier<Brokers> brokers;
+    private final LongSupplier recoveryIndex;
     private final LazyEventLoops loops =
             new LazyEventLoops(Math.min(THREADS_MAX, Runtime.getRuntime().availableProcessors()), "peer-client");
     private final Map<Route, SharedConnection> shared = new ConcurrentHashMap<>();
 
-    NettyPeers(PeerSettings settings, Supplier<String> clusterId, Supplier<Brokers> brokers) {
+    NettyPeers(
+            PeerSettings settings, Supplier<String> clusterId, Supplier<Brokers> brokers, LongSupplier recoveryIndex) {
         this.listener = settings.interBrokerListener();
         this.clusterId = clusterId;
         this.brokers = brokers;
+        this.recoveryIndex = recoveryIndex;
         this.options = new ClientOptions(
                 List.of(),
                 "kagami-broker-" + settings.nodeId(),
@@ -80,7 +84,8 @@ final class NettyPeers implements Peers, AutoCloseable {
         Node node = new Node(broker, endpoint.get().host(), endpoint.get().port());
         try {
             return NettyConnection.connect(options, node, loops.get())
-                    .thenCompose(connection -> PeerHandshake.verify(connection, clusterId.get()));
+                    .thenCompose(
+                            connection -> PeerHandshake.verify(connection, clusterId.get(), recoveryIndex.getAsLong()));
         } catch (RejectedExecutionException e) {
             return failed(broker, e.getMessage());
         }

@@ -133,15 +133,31 @@ public final class Verification {
     /** Leaves out the entries of earlier topics with the same names. */
     private List<MirrorFinding> readLedger() {
         LedgerFindings ledger = new LedgerFindings();
-        new Ledger(wire).entries(scope.mirror(), metadata.topics()::containsKey, entry -> {
-            String topic = String.valueOf(entry.get("topic"));
-            if (metadata.topics().get(topic).topicId().toString().equals(entry.get("topicId"))
-                    && entry.get("partition") instanceof Number partition
-                    && entry.get("firstOffset") instanceof Number first
-                    && (scope.partitions().isEmpty() || scope.partitions().contains(partition.intValue()))) {
-                ledger.add(topic, partition.intValue(), String.valueOf(entry.get("kind")), first.longValue());
-            }
-        });
+        new Ledger(wire)
+                .entries(
+                        scope.mirror(),
+                        topic -> topic.isEmpty() || metadata.topics().containsKey(topic),
+                        entry -> {
+                            String topic = String.valueOf(entry.get("topic"));
+                            if (topic.isEmpty()) {
+                                // The entry is about the whole cluster.
+                                ledger.add(topic, -1, String.valueOf(entry.get("kind")), -1);
+                            } else if (metadata.topics()
+                                            .get(topic)
+                                            .topicId()
+                                            .toString()
+                                            .equals(entry.get("topicId"))
+                                    && entry.get("partition") instanceof Number partition
+                                    && entry.get("firstOffset") instanceof Number first
+                                    && (scope.partitions().isEmpty()
+                                            || scope.partitions().contains(partition.intValue()))) {
+                                ledger.add(
+                                        topic,
+                                        partition.intValue(),
+                                        String.valueOf(entry.get("kind")),
+                                        first.longValue());
+                            }
+                        });
         return ledger.findings();
     }
 

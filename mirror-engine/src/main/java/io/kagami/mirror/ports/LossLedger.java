@@ -3,6 +3,8 @@ package io.kagami.mirror.ports;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Receipt;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -19,6 +21,18 @@ public interface LossLedger {
 
     /** Number of entries that a mirror has; kinds without any are left out. Never blocks. */
     Map<LedgerEntry.Kind, Long> count(String mirror);
+
+    /** Number of entries for losses on the destination itself, such as unclean elections, by the name of their kind. Never blocks. */
+    default Map<String, Long> countIncidents(String mirror) {
+        return Map.of();
+    }
+
+    /** Both counts together, ordered by the name of the kind. */
+    default SortedMap<String, Long> countAll(String mirror) {
+        SortedMap<String, Long> all = new TreeMap<>(countIncidents(mirror));
+        count(mirror).forEach((kind, entries) -> all.put(kind.name(), entries));
+        return all;
+    }
 
     /** Brings {@link #count} up to date, if the ledger is on another node. */
     default CompletionStage<Void> refreshCount(String mirror) {

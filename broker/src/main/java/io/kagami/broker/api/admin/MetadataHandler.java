@@ -218,7 +218,8 @@ final class MetadataHandler {
                         name,
                         options.numPartitions(),
                         Map.of(),
-                        Placement.automatic(options.defaultReplicationFactor()))
+                        Placement.automatic(
+                                cluster.image().defaultReplicationFactor(options.defaultReplicationFactor())))
                 .whenComplete((image, failure) -> {
                     if (failure == null) {
                         LOG.atInfo().addKeyValue("topic", name).log("created a topic that a client asked for");

@@ -142,7 +142,9 @@ final class TopicHandler {
         if (!topic.assignments().isEmpty()) {
             return topic.assignments().iterator().next().brokerIds().size();
         }
-        return topic.replicationFactor() == DEFAULT ? options.defaultReplicationFactor() : topic.replicationFactor();
+        return topic.replicationFactor() == DEFAULT
+                ? cluster.image().defaultReplicationFactor(options.defaultReplicationFactor())
+                : topic.replicationFactor();
     }
 
     private Placement placement(CreatableTopic topic) {

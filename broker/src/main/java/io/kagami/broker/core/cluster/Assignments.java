@@ -1,10 +1,12 @@
 package io.kagami.broker.core.cluster;
 
+import io.kagami.broker.core.cluster.Incident.Affected;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnregistered;
 import io.kagami.broker.core.cluster.ReplicationChange.DirectoriesStamped;
+import io.kagami.broker.core.cluster.ReplicationChange.IncidentsDated;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
 import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
 import io.kagami.broker.core.cluster.ReplicationChange.LogEndsReported;
@@ -25,15 +27,30 @@ import java.util.function.Consumer;
 final class Assignments {
     private final ClusterState state;
     private final Map<String, List<PartitionImage>> changed = new HashMap<>();
+    private final List<Affected> lossy = new ArrayList<>();
     private Brokers brokers;
+    private Incidents incidents;
 
     Assignments(ClusterState state) {
         this.state = state;
         this.brokers = state.brokers();
+        this.incidents = state.incidents();
     }
 
     Brokers brokers() {
         return brokers;
+    }
+
+    /** Includes one incident for all partitions that may have lost records by this change. */
+    Incidents incidents() {
+        return brokers.singleNode()
+                ? incidents.with(
+                        Incident.Kind.LOG_LOST, Incident.UNDATED, "the only log was missing or an older copy", lossy)
+                : incidents.with(
+                        Incident.Kind.UNCLEAN_ELECTION,
+                        Incident.UNDATED,
+                        "no replica with all committed records could be elected",
+                        lossy);
     }
 
     List<TopicImage> changedTopics() {
@@ -70,6 +87,8 @@ final class Assignments {
             r.discards()
                     .forEach(each -> change(
                             each.id(), partition -> partition.discardLost(r.broker(), each.partitionEpoch(), index)));
+        } else if (record instanceof IncidentsDated r) {
+            incidents = incidents.dated(r);
         } else if (record instanceof LeadersElected r) {
             r.partitions()
                     .forEach(id -> change(
@@ -132,9 +151,15 @@ final class Assignments {
     }
 
     private void change(TopicImage topic, int number, ReplicationPolicy policy, Consumer<PartitionChange> event) {
-        PartitionChange change = new PartitionChange(current(topic, number), brokers, policy);
+        PartitionImage before = current(topic, number);
+        PartitionChange change = new PartitionChange(before, brokers, policy);
         event.accept(change);
-        set(topic, number, change.result());
+        PartitionImage after = change.result();
+        set(topic, number, after);
+        if (change.lossy() && brokers.tracksDamage()) {
+            PartitionImage.LogEnd end = before.logEnds().get(after.leader());
+            lossy.add(Affected.of(topic, number, after, end == null ? -1 : end.offset()));
+        }
     }
 
     /** For a change that cannot lead to an election. */

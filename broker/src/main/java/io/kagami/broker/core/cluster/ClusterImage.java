@@ -68,6 +68,17 @@ public interface ClusterImage {
         return Brokers.NONE;
     }
 
+    default Incidents incidents() {
+        return Incidents.NONE;
+    }
+
+    /** The replication factor of a topic that asks for none. A recovered cluster must create topics before it has grown back. */
+    default int defaultReplicationFactor(int configured) {
+        return incidents().recoveryIndex() == 0
+                ? configured
+                : Math.min(configured, brokers().all().size());
+    }
+
     default Optional<PartitionImage> partition(PartitionId id) {
         return topic(id.topicId())
                 .filter(topic -> id.partition() >= 0 && id.partition() < topic.partitions())

@@ -12,7 +12,7 @@ import org.apache.kafka.common.Uuid;
 /** A whole {@link ClusterState} as bytes: {@code int16 version | fields}; sorted, so that equal states give equal bytes. */
 public final class ClusterSnapshot {
     private static final short VERSION = 10;
-    /** Has no directory stamps and no lost replicas. It is still written while a cluster has nodes that cannot read a later one. */
+    /** Has no directory stamps, lost replicas or incidents. It is still written while a cluster has nodes that cannot read a later one. */
     private static final short VERSION_9 = 9;
     /** Has no {@link Mirroring} either, and is written for the same reason. */
     private static final short VERSION_8 = 8;
@@ -52,6 +52,9 @@ public final class ClusterSnapshot {
         out.list(sorted(state.subscriptions()), e -> out.string(e.getKey()).strings(e.getValue()));
         SecurityCodec.writeState(out, state.security());
         ReplicationCodec.write(out, state.brokers(), version >= VERSION);
+        if (version >= VERSION) {
+            state.incidents().write(out);
+        }
         return out.toBytes();
     }
 
@@ -106,7 +109,8 @@ public final class ClusterSnapshot {
                     version >= VERSION_8 ? ReplicationCodec.readBrokers(in, version >= VERSION) : Brokers.NONE,
                     nextProducerId,
                     producerIdsPassed,
-                    retired);
+                    retired,
+                    version >= VERSION ? Incidents.read(in) : Incidents.NONE);
         } catch (BufferUnderflowException | IllegalArgumentException e) {
             throw new IllegalStateException("the metadata snapshot cannot be read: " + e, e);
         }

@@ -56,7 +56,8 @@ public final class ClusterState implements ClusterImage {
             SecurityState.EMPTY,
             Brokers.NONE,
             0,
-            0);
+            0,
+            Incidents.NONE);
 
     private final long index;
     private final String clusterId;
@@ -74,6 +75,7 @@ public final class ClusterState implements ClusterImage {
     private final Brokers brokers;
     private final long nextProducerId;
     private final long producerIdsPassed;
+    private final Incidents incidents;
 
     /** Counted when it is first asked for, maybe by several threads: each new topic of a request asks again. */
     private int partitions = -1;
@@ -92,7 +94,8 @@ public final class ClusterState implements ClusterImage {
             SecurityState security,
             Brokers brokers,
             long nextProducerId,
-            long producerIdsPassed) {
+            long producerIdsPassed,
+            Incidents incidents) {
         this.index = index;
         this.clusterId = clusterId;
         this.topics = topics;
@@ -107,6 +110,7 @@ public final class ClusterState implements ClusterImage {
         this.brokers = brokers;
         this.nextProducerId = nextProducerId;
         this.producerIdsPassed = producerIdsPassed;
+        this.incidents = incidents;
     }
 
     /** What applying a record gave: the next state, and why it equals the last one but for its index when the rules refused. */
@@ -188,6 +192,11 @@ public final class ClusterState implements ClusterImage {
         return producerIdsPassed;
     }
 
+    @Override
+    public Incidents incidents() {
+        return incidents;
+    }
+
     List<TopicImage> topicsOf(String mirror) {
         return topics.values().stream().filter(t -> mirror.equals(t.mirror())).toList();
     }
@@ -220,7 +229,8 @@ public final class ClusterState implements ClusterImage {
             Brokers brokers,
             long nextProducerId,
             long producerIdsPassed,
-            Map<Uuid, RetiredTopic> retired) {
+            Map<Uuid, RetiredTopic> retired,
+            Incidents incidents) {
         Change change = new Change(EMPTY, index);
         retired.forEach((id, topic) -> change.retired = change.retired.with(id, topic));
         change.clusterId = clusterId;
@@ -231,6 +241,7 @@ public final class ClusterState implements ClusterImage {
         change.security = security;
         change.brokers = brokers;
         change.producerIdsPassed = producerIdsPassed;
+        change.incidents = incidents;
         topics.forEach(change::put);
         mirrors.forEach(change::put);
         return change.result();
@@ -256,6 +267,7 @@ public final class ClusterState implements ClusterImage {
         private Brokers brokers;
         private long nextProducerId;
         private long producerIdsPassed;
+        private Incidents incidents;
 
         Change(ClusterState from, long index) {
             this.index = index;
@@ -272,6 +284,7 @@ public final class ClusterState implements ClusterImage {
             this.brokers = from.brokers;
             this.nextProducerId = from.nextProducerId;
             this.producerIdsPassed = from.producerIdsPassed;
+            this.incidents = from.incidents;
         }
 
         ClusterState result() {
@@ -289,7 +302,8 @@ public final class ClusterState implements ClusterImage {
                     security,
                     brokers,
                     nextProducerId,
-                    producerIdsPassed);
+                    producerIdsPassed,
+                    incidents);
         }
 
         void make(ClusterRecord record) {
@@ -388,6 +402,7 @@ public final class ClusterState implements ClusterImage {
             Assignments assignments = new Assignments(result());
             event.accept(assignments);
             brokers = assignments.brokers();
+            incidents = assignments.incidents();
             assignments.changedTopics().forEach(this::put);
         }
 

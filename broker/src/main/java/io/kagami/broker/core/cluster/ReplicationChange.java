@@ -64,6 +64,9 @@ public sealed interface ReplicationChange extends ClusterRecord {
     /** Moves leadership to the preferred replicas, or, if {@code unclean}, gives offline partitions any available replica as leader. */
     record LeadersElected(boolean unclean, List<PartitionId> partitions) implements ReplicationChange {}
 
+    /** Gives a time to the undated {@link Incident incidents} up to a number. From metadata version 5. */
+    record IncidentsDated(long lastNumber, long timeMs) implements ReplicationChange {}
+
     record PartitionsReassigned(List<Reassignment> reassignments) implements ReplicationChange {}
 
     /** @param target empty to cancel the current reassignment */

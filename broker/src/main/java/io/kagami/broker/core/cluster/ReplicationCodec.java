@@ -11,6 +11,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnregistered;
 import io.kagami.broker.core.cluster.ReplicationChange.DirectoriesStamped;
 import io.kagami.broker.core.cluster.ReplicationChange.Discard;
 import io.kagami.broker.core.cluster.ReplicationChange.Failure;
+import io.kagami.broker.core.cluster.ReplicationChange.IncidentsDated;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
 import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
@@ -54,7 +55,8 @@ final class ReplicationCodec {
             MirrorsReleased.class,
             LogEndsReported.class,
             DirectoriesStamped.class,
-            LostLogsDiscarded.class);
+            LostLogsDiscarded.class,
+            IncidentsDated.class);
 
     private ReplicationCodec() {}
 
@@ -99,6 +101,8 @@ final class ReplicationCodec {
             writeStamps(out, r.stamps());
         } else if (record instanceof LostLogsDiscarded r) {
             out.list(r.discards(), each -> write(out, each.id()).int32(each.partitionEpoch()));
+        } else if (record instanceof IncidentsDated r) {
+            out.int64(r.lastNumber()).int64(r.timeMs());
         } else if (record instanceof LeadersElected r) {
             out.int8(r.unclean() ? 1 : 0).list(r.partitions(), id -> write(out, id));
         } else if (record instanceof PartitionsReassigned r) {
@@ -145,6 +149,7 @@ final class ReplicationCodec {
             case 13 -> new DirectoriesStamped(in.int32(), in.int64(), readMap(in, in::uuid, in::int64));
             case 14 ->
                 new LostLogsDiscarded(in.int32(), in.int64(), in.list(() -> new Discard(readId(in), in.int32())));
+            case 15 -> new IncidentsDated(in.int64(), in.int64());
             default -> throw new IllegalArgumentException("type " + type + " is not a replication record");
         };
     }

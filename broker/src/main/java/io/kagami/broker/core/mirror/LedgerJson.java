@@ -1,5 +1,6 @@
 package io.kagami.broker.core.mirror;
 
+import io.kagami.broker.core.cluster.Incident;
 import io.kagami.mirror.core.GroupDifference;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.LeftOut;
@@ -66,6 +67,24 @@ public final class LedgerJson {
         map.put("bytes", entry.bytes());
         map.put("action", entry.action());
         map.put("salvaged", entry.salvaged() == null ? null : salvaged(entry.salvaged()));
+        return JsonText.write(map);
+    }
+
+    /** An incident has the members of any other entry. Its range has no known end, and its mark is the new leader epoch. */
+    static String write(Incident incident, Incident.Affected at, String action) {
+        Map<String, Object> map = head(ENTRY);
+        map.put("timeMs", incident.timeMs());
+        map.put("mirror", at.mirror());
+        map.put("topic", at.topic());
+        map.put("topicId", at.topicId());
+        map.put("partition", at.partition());
+        map.put("kind", incident.kind());
+        map.put("firstOffset", at.endOffset());
+        map.put("lastOffset", -1L);
+        map.put("mark", at.leaderEpoch());
+        map.put("bytes", -1L);
+        map.put("action", action);
+        map.put("salvaged", null);
         return JsonText.write(map);
     }
 

@@ -1,0 +1,141 @@
+package io.kagami.broker.cluster;
+
+import io.kagami.broker.core.cluster.BrokerImage;
+import io.kagami.broker.core.cluster.ClusterSnapshot;
+import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.cluster.Recovery;
+import io.kagami.raft.FileRaftStore;
+import io.kagami.raft.Node;
+import io.kagami.raft.QuorumRecovery;
+import io.kagami.raft.StoreFault;
+import io.kagami.raft.Superseded;
+import io.kagami.raft.core.Member;
+import io.kagami.raft.core.Membership;
+import io.kagami.raft.disk.FileDisk;
+import io.kagami.raft.disk.ReadOnlyDisk;
+import io.kagami.raft.disk.ReservedDisk;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.UUID;
+import org.apache.kafka.common.Uuid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The metadata directory of a stopped node whose quorum is lost. It stays locked until this is closed, and only {@link #commit} changes it. */
+public final class MetadataRecovery implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(MetadataRecovery.class);
+
+    private final Path directory;
+    private final FileDisk locked;
+    private final QuorumRecovery log;
+    private final ClusterState state;
+
+    private MetadataRecovery(Path directory, FileDisk locked, int nodeId, String clusterIdOrNull) {
+        this.directory = directory;
+        this.locked = locked;
+        this.log = new QuorumRecovery(new FileRaftStore(new ReadOnlyDisk(directory)));
+        if (!log.hasLog()) {
+            throw new StoreFault("Node " + nodeId + " is an observer of the metadata quorum, and stores no metadata."
+                    + " Run the recovery on a surviving voter, and name this node with --survivors " + nodeId + ".");
+        }
+        int owner = FileRaftStore.owner(directory).map(Node::id).orElse(nodeId);
+        if (owner != nodeId) {
+            throw new StoreFault(directory + " belongs to node " + owner + ", not to node " + nodeId
+                    + ". Correct node.id or metadata.log.dir.");
+        }
+        ClusterMachine machine = new ClusterMachine((session, number, before, applied) -> {}, Runnable::run);
+        log.replay(machine);
+        this.state = machine.latest();
+        ClusterJoin.requireSameCluster(directory, state.clusterId(), clusterIdOrNull, "the metadata log");
+    }
+
+    /**
+     * @throws StoreFault if the directory has no usable metadata log of this node
+     * @throws IOException if the node is running
+     */
+    public static MetadataRecovery open(Path directory, int nodeId, String clusterIdOrNull) throws IOException {
+        if (!FileRaftStore.belongsToGroup(directory)) {
+            throw new StoreFault(directory + " has no metadata log. Correct metadata.log.dir, or run the recovery on"
+                    + " a voter that still has its metadata.");
+        }
+        FileDisk locked = FileDisk.open(directory);
+        try {
+            return new MetadataRecovery(directory, locked, nodeId, clusterIdOrNull);
+        } catch (RuntimeException e) {
+            locked.close();
+            throw e;
+        }
+    }
+
+    public QuorumRecovery log() {
+        return log;
+    }
+
+    /** The metadata after the last entry of the log. */
+    public ClusterState state() {
+        return state;
+    }
+
+    /**
+     * The founders of the recovered quorum; after an interruption, those of the first attempt.
+     *
+     * @param others the ids of the further survivors
+     * @throws StoreFault if one of them is not registered
+     */
+    public Membership founders(Set<Integer> others) {
+        return log.founders(
+                others.stream().sorted().map(this::registered).toList(),
+                Uuid.randomUuid().getLeastSignificantBits());
+    }
+
+    private Node registered(int id) {
+        Uuid directoryId = state.brokers()
+                .node(id)
+                .orElseThrow(() -> new StoreFault("Node " + id + " is not registered in this node's metadata, whose"
+                        + " nodes are "
+                        + state.brokers().nodes().stream().map(BrokerImage::id).toList() + ". Correct --survivors."))
+                .registration()
+                .directoryId();
+        return new Node(id, new UUID(directoryId.getMostSignificantBits(), directoryId.getLeastSignificantBits()), "");
+    }
+
+    /** The ids of this node and the further survivors. */
+    public static SortedSet<Integer> survivors(Membership founders) {
+        return new TreeSet<>(founders.members().map(Member::node).map(Node::id).toList());
+    }
+
+    /** The next start writes the new directory id into {@code meta.properties}. */
+    public void commit(Membership founders, Recovery recovery, long nowMs) throws IOException {
+        UUID id = founders.voters().get(0).node().directoryId();
+        byte[] snapshot = ClusterSnapshot.encode(recovery.result(
+                founders.index(), new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits()), nowMs));
+        try (FileRaftStore store = new FileRaftStore(
+                new ReservedDisk(locked, () -> directory.toFile().getUsableSpace()))) {
+            new QuorumRecovery(store).commit(founders, snapshot);
+        }
+    }
+
+    /**
+     * Moves a starting node into the recovered quorum if it was named as a survivor, or if it has never learned its cluster and so has no
+     * data.
+     *
+     * @throws Superseded for any other node
+     */
+    static void rejoin(Path directory, int nodeId, Superseded superseded) {
+        if (!superseded.survivor() && IdentityFile.read(directory, nodeId).clusterId() != null) {
+            throw superseded;
+        }
+        try (FileRaftStore store = FileRaftStore.open(directory)) {
+            new QuorumRecovery(store).rejoin(superseded);
+        }
+        LOG.warn("The cluster was recovered on another node. This node joins the new metadata quorum as an observer");
+    }
+
+    @Override
+    public void close() throws IOException {
+        locked.close();
+    }
+}
