@@ -97,7 +97,6 @@ class HungDiskTest {
                 PartitionLog log = written(partition);
                 log.force();
                 log.truncateTo(0);
-                logs.delete(log.name());
             }
         });
 

@@ -142,7 +142,9 @@ class LogDeletionTest {
     /** The process dies before the next checkpoint, so an old log start offset would hide the new records. */
     private static void assertSuccessorsInheritNothing(FileLogDirectory directory, Path root, List<LogName> names) {
         create(directory, names);
-        directory.logs().forEach(log -> log.appendMirrored(batch().offset(0).records(1).build()));
+        directory
+                .logs()
+                .forEach(log -> log.appendMirrored(batch().offset(0).records(1).build()));
         directory.abandon(new StorageFault("killed", null));
         try (FileLogDirectory restarted = open(new FileDisk(), root)) {
             assertThat(restarted.logs()).hasSameSizeAs(names).allSatisfy(log -> {
@@ -177,7 +179,10 @@ class LogDeletionTest {
             assertThat(parent.resolve("t-0")).doesNotExist();
             assertThat(parent.resolve("t-2")).doesNotExist();
 
-            assertThat(directory.create(new LogName("t", 1), ID, LogOptions.DEFAULT).view().endOffset())
+            assertThat(directory
+                            .create(new LogName("t", 1), ID, LogOptions.DEFAULT)
+                            .view()
+                            .endOffset())
                     .isZero();
         }
     }

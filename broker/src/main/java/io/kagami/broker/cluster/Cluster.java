@@ -36,7 +36,8 @@ public interface Cluster extends AutoCloseable {
     /** The term of the metadata log. */
     int metadataEpoch();
 
-    /** Called on the metadata loop with the image before and after, for every applied change, and once at registration with an empty image before. */
+    /** Called on the metadata loop with the image before and after, for every applied change, and once at registration with an empty image before.
+     * One call can cover any number of records: a topic may have been deleted and created again, or a leadership lost and regained. */
     void listen(BiConsumer<ClusterImage, ClusterImage> listener);
 
     /** Creates a topic with one replica. A zero id asks for a fresh one; a null mirror makes an ordinary topic. */

@@ -11,28 +11,42 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 
 /**
  * The metadata as the raft log's state machine. An entry is {@code int64 session | int64 number | record}: the first two name the
  * proposal for the one who waits for its outcome. Records are applied on the Raft loop, and published to listeners on another thread.
+ *
+ * <p>The Raft loop never waits for the listeners. When they are far behind, all further records are merged into one change, so a listener must
+ * be right for any two images, as after a snapshot.
  */
 final class ClusterMachine implements ReplicatedMachine {
     static final int PROPOSAL_BYTES = 16;
 
+    /** Publications that may wait for the publisher; each holds two images. */
+    static final int WAITING_MAX = 256;
+
     /** Hears the outcome of every applied proposal, after the listeners. */
     interface Outcomes {
         void applied(long session, long number, ClusterState before, ClusterState.Applied applied);
+
+        /** Whether the outcome must be kept until the listeners have run. */
+        default boolean awaits(long session, long number) {
+            return true;
+        }
     }
 
     private final Outcomes outcomes;
     private final Executor publisher;
     private final List<BiConsumer<ClusterImage, ClusterImage>> listeners = new CopyOnWriteArrayList<>();
-    /** The latest records, which further ones may join; null after a snapshot. Used on the Raft loop. */
+    /** The latest records, which further ones may join; null before the first. Used on the Raft loop. */
     private Publication newest;
     /** Whether the publisher has been given {@link #newest}. */
     private boolean submitted = true;
 
+    private final AtomicInteger waiting = new AtomicInteger();
+    private final int waitingMax;
     private final IndexWaiters waiters = new IndexWaiters();
 
     private BiConsumer<ClusterImage, ClusterImage> preparation = (before, after) -> {};
@@ -42,6 +56,11 @@ final class ClusterMachine implements ReplicatedMachine {
     private volatile ClusterState state = ClusterState.EMPTY;
 
     ClusterMachine(Outcomes outcomes, Executor publisher) {
+        this(outcomes, publisher, WAITING_MAX);
+    }
+
+    ClusterMachine(Outcomes outcomes, Executor publisher, int waitingMax) {
+        this.waitingMax = waitingMax;
         this.publisher = publisher;
         this.outcomes = outcomes;
     }
@@ -79,12 +98,22 @@ final class ClusterMachine implements ReplicatedMachine {
         } catch (IllegalStateException e) {
             throw new IllegalStateException("entry " + index + " of the metadata log: " + e.getMessage(), e);
         }
-        Publication.Kind kind = Publication.Kind.of(record);
-        Publication.Entry next = new Publication.Entry(session, number, latest, applied);
-        latest = applied.state();
-        if (newest == null || !newest.add(kind, next)) {
+        List<Publication.Outcome> awaited = outcomes.awaits(session, number)
+                ? List.of(new Publication.Outcome(session, number, latest, applied))
+                : List.of();
+        advance(
+                Publication.Kind.of(record),
+                new Publication.Step(latest, applied.state(), applied.refusal().isEmpty(), awaited));
+    }
+
+    private void advance(Publication.Kind kind, Publication.Step step) {
+        latest = step.after();
+        boolean joined =
+                newest != null && (waiting.get() >= waitingMax ? newest.merge(step) : newest.batch(kind, step));
+        if (!joined) {
             applied();
-            newest = new Publication(kind, next);
+            newest = new Publication(kind, step);
+            waiting.incrementAndGet();
             submitted = false;
         }
         if (kind == Publication.Kind.SINGLE) {
@@ -97,26 +126,23 @@ final class ClusterMachine implements ReplicatedMachine {
         if (!submitted) {
             submitted = true;
             Publication publication = newest;
-            publisher.execute(() -> publish(publication.take()));
+            publisher.execute(() -> {
+                waiting.decrementAndGet();
+                publish(publication.take());
+            });
         }
     }
 
-    private void publish(List<Publication.Entry> entries) {
-        ClusterState after = entries.get(entries.size() - 1).applied().state();
-        if (entries.stream().anyMatch(each -> each.applied().refusal().isEmpty())) {
-            publish(entries.get(0).before(), after);
+    private void publish(Publication.Step step) {
+        if (step.changed()) {
+            preparation.accept(step.before(), step.after());
+            state = step.after();
+            listeners.forEach(listener -> listener.accept(step.before(), step.after()));
         } else {
-            state = after;
-            waiters.reached(after.index());
+            state = step.after();
         }
-        entries.forEach(each -> outcomes.applied(each.session(), each.number(), each.before(), each.applied()));
-    }
-
-    private void publish(ClusterState before, ClusterState after) {
-        preparation.accept(before, after);
-        state = after;
-        listeners.forEach(listener -> listener.accept(before, after));
-        waiters.reached(after.index());
+        waiters.reached(step.after().index());
+        step.outcomes().forEach(each -> outcomes.applied(each.session(), each.number(), each.before(), each.applied()));
     }
 
     /** See {@link Cluster#published}. */
@@ -131,15 +157,11 @@ final class ClusterMachine implements ReplicatedMachine {
 
     @Override
     public void restore(long index, byte[] snapshot) {
-        applied();
-        newest = null;
-        ClusterState before = latest;
         ClusterState restored = ClusterSnapshot.decode(snapshot);
         if (restored.index() > index) {
             throw new IllegalStateException(
                     "a snapshot of index " + index + " holds metadata of index " + restored.index());
         }
-        latest = restored;
-        publisher.execute(() -> publish(before, restored));
+        advance(Publication.Kind.SINGLE, new Publication.Step(latest, restored, true, List.of()));
     }
 }

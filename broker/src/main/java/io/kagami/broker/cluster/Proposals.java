@@ -19,6 +19,9 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Matches this node's proposals with the outcomes that the rules give them when they are applied. Thread-safe. */
 final class Proposals implements ClusterMachine.Outcomes {
+    /** An applied proposal holds two images until the listeners have run, which a hung disk can delay without end. */
+    static final int PENDING_MAX = 16_384;
+
     /** A proposer that waits, and how its result follows from the states before and after the record. */
     private record Pending<T>(CompletableFuture<T> outcome, BiFunction<ClusterState, ClusterState, T> result) {
         void complete(ClusterState before, ClusterState.Applied applied) {
@@ -45,6 +48,13 @@ final class Proposals implements ClusterMachine.Outcomes {
             Function<byte[], CompletionStage<Long>> log,
             ClusterRecord record,
             BiFunction<ClusterState, ClusterState, T> result) {
+        if (pending.size() >= PENDING_MAX) {
+            return CompletableFuture.failedFuture(
+                    new Refused(
+                            Errors.THROTTLING_QUOTA_EXCEEDED.code(),
+                            PENDING_MAX
+                                    + " metadata changes are waiting for this node's disks. Try again later, or on another node."));
+        }
         long number = lastNumber.incrementAndGet();
         CompletableFuture<T> outcome = new CompletableFuture<>();
         pending.put(number, new Pending<>(outcome, result));
@@ -71,6 +81,11 @@ final class Proposals implements ClusterMachine.Outcomes {
         if (waiting != null) {
             waiting.complete(before, applied);
         }
+    }
+
+    @Override
+    public boolean awaits(long fromSession, long number) {
+        return fromSession == session && pending.containsKey(number);
     }
 
     /** No further outcome will be reported. */

@@ -11,14 +11,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Consecutive metadata records that listeners see as one change. It grows until the publisher takes it, so that listeners that are busy with
- * hundreds of logs get few large changes. Thread-safe.
+ * Consecutive steps of the metadata that listeners see as one change. It grows until the publisher takes it, so that listeners that are busy
+ * with hundreds of logs get few large changes. It holds only its first and last image, and those of outcomes that are awaited. Thread-safe.
  */
 final class Publication {
-    /** Bounds what a replay of the whole log holds on to. */
+    /** Bounds one change while the listeners keep up. */
     static final int RECORDS_MAX = 256;
 
-    /** Only records of one kind are batched, so that a deletion never shares a change with the creation of a topic of the same name. */
+    /** While the listeners keep up, only records of one kind are batched, so that they see every deletion, election and stop. */
     enum Kind {
         SINGLE,
         TOPIC_UPDATES,
@@ -38,24 +38,49 @@ final class Publication {
     }
 
     /** An applied record, with the proposal that it came from. */
-    record Entry(long session, long number, ClusterState before, ClusterState.Applied applied) {}
+    record Outcome(long session, long number, ClusterState before, ClusterState.Applied applied) {}
+
+    /**
+     * A record or a snapshot, or several in a row.
+     *
+     * @param changed false if every record was refused
+     * @param outcomes those that a proposer on this node awaits
+     */
+    record Step(ClusterState before, ClusterState after, boolean changed, List<Outcome> outcomes) {}
 
     private final Kind kind;
-    private final List<Entry> entries = new ArrayList<>();
+    private final ClusterState before;
+    private final List<Outcome> outcomes = new ArrayList<>();
+    private ClusterState after;
+    private boolean changed;
+    private long steps;
     private boolean taken;
 
-    Publication(Kind kind, Entry first) {
+    Publication(Kind kind, Step first) {
         this.kind = kind;
-        entries.add(first);
+        this.before = first.before();
+        merge(first);
     }
 
-    /** Returns false if the record needs a new publication. */
-    synchronized boolean add(Kind ofEntry, Entry entry) {
-        return !taken && kind == ofEntry && kind != Kind.SINGLE && entries.size() < RECORDS_MAX && entries.add(entry);
+    /** Adds a step of the same kind. Returns false if the step needs a new publication. */
+    synchronized boolean batch(Kind ofStep, Step step) {
+        return kind == ofStep && kind != Kind.SINGLE && steps < RECORDS_MAX && merge(step);
     }
 
-    synchronized List<Entry> take() {
+    /** Adds any step. Returns false if the publisher has taken this publication. */
+    synchronized boolean merge(Step step) {
+        if (taken) {
+            return false;
+        }
+        after = step.after();
+        changed |= step.changed();
+        outcomes.addAll(step.outcomes());
+        steps++;
+        return true;
+    }
+
+    synchronized Step take() {
         taken = true;
-        return List.copyOf(entries);
+        return new Step(before, after, changed, List.copyOf(outcomes));
     }
 }

@@ -103,12 +103,13 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
         }
     }
 
+    /** Also drops the claim of an earlier tenure, because one change can hide a loss of the leadership. */
     private void dropUnlessLed(PartitionId id) {
         claims.computeIfPresent(
                 id,
                 (key, claim) -> cluster.image()
                                 .partition(id)
-                                .filter(led -> led.ledBy(cluster.nodeId()))
+                                .filter(led -> led.ledBy(cluster.nodeId()) && led.electedEpoch() == claim.tenure())
                                 .isPresent()
                         ? claim
                         : null);

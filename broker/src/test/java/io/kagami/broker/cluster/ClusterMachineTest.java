@@ -4,11 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecordCodec;
+import io.kagami.broker.core.cluster.TopicChange;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -76,6 +81,54 @@ class ClusterMachineTest {
         publish();
 
         assertThat(topicCounts).containsExactly(2, 0, 1);
+    }
+
+    @Test
+    void whileThePublisherHangsAllFurtherRecordsAndSnapshotsBecomeOneChange() {
+        create(1);
+        List<TopicChange> last = new ArrayList<>();
+        machine.listen((before, after) -> {
+            last.clear();
+            last.addAll(TopicChange.between(before, after));
+        });
+        for (int round = 0; round < 3_000; round++) {
+            commit(new ClusterRecord.TopicDeleted(new Uuid(7, 1)));
+            create(1);
+            if (round % 1_000 == 999) {
+                machine.restore(index, machine.snapshot());
+            }
+        }
+        create(1); // refused
+        commit(new ClusterRecord.TopicDeleted(new Uuid(7, 1)));
+        create(1);
+        assertThat(queued).hasSize(ClusterMachine.WAITING_MAX);
+        publish();
+
+        assertThat(last)
+                .singleElement()
+                .satisfies(change -> assertThat(change.after().incarnation()).isEqualTo(index));
+        assertThat(machine.published(index)).isCompleted();
+        topicCounts.clear();
+        commit(new ClusterRecord.TopicDeleted(new Uuid(7, 1)));
+        create(1);
+        publish();
+        assertThat(topicCounts).as("merging ends with the backlog").containsExactly(0, 1);
+    }
+
+    @Test
+    void proposalsThatWaitForThePublisherAreBounded() {
+        Proposals proposals = new Proposals(1);
+        ClusterRecord record = new ClusterRecord.ProducerIdsAllocated(1);
+        Supplier<CompletionStage<Long>> propose =
+                () -> proposals.propose(entry -> CompletableFuture.completedFuture(1L), record, (before, after) -> 0L);
+        assertThat(Stream.generate(propose).limit(Proposals.PENDING_MAX))
+                .noneMatch(outcome -> outcome.toCompletableFuture().isDone());
+
+        assertThat(propose.get()).isCompletedExceptionally();
+        assertThat(proposals.awaits(1, Proposals.PENDING_MAX)).isTrue();
+        assertThat(proposals.awaits(2, 1))
+                .as("the outcome of another node's proposal")
+                .isFalse();
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.kagami.broker.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
@@ -12,6 +13,7 @@ import io.kagami.protocol.MirrorError;
 import io.kagami.raft.StoreFault;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,6 +27,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
@@ -209,6 +212,25 @@ class RaftClusterTest {
         }
         assertThat(get(again).topics()).containsOnlyKeys("t1");
         assertThat(told.get()).isLessThan(topics / 10);
+    }
+
+    @Test
+    void theRaftLoopGoesOnWhileAListenerHangs() {
+        CountDownLatch disk = new CountDownLatch(1);
+        cluster.listen((before, after) -> awaitQuietly(after.nextProducerId() > 0 ? disk : null));
+        List<CompletionStage<Long>> blocks = new ArrayList<>();
+        try {
+            while (blocks.size() < 5_000) {
+                IntStream.range(0, 500).forEach(i -> blocks.add(cluster.allocateProducerIds(1)));
+                await().atMost(Duration.ofSeconds(25))
+                        .until(() -> cluster.applied().nextProducerId() == blocks.size());
+            }
+            assertThat(cluster.image().nextProducerId()).isOne();
+        } finally {
+            disk.countDown();
+        }
+        assertThat(blocks.stream().map(RaftClusterTest::get))
+                .containsExactlyElementsOf(LongStream.range(0, 5_000).boxed().toList());
     }
 
     private static void awaitQuietly(CountDownLatch latch) {

@@ -27,14 +27,18 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Compares the destination's current group offsets with the stored source offsets. It does not need the source, and gives the same result after a
  * restart. Used on the mirror's loop only.
  */
 public final class GroupComparison {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupComparison.class);
 
     /**
      * @param offset on the destination, or -1
@@ -68,24 +72,45 @@ public final class GroupComparison {
         this.synced = synced;
     }
 
-    /** {@code done} gets every offset of the topics, or none if they cannot be read; {@link #differences} then gives the reason. */
+    /**
+     * {@code done} gets every offset of the topics, or none if they cannot be read; {@link #differences} then gives the reason. It is called
+     * even if the comparison throws, because a failover waits for it.
+     */
     void compare(Collection<LocalTopic> topics, Consumer<List<Row>> done) {
         Map<String, Uuid> ids = new HashMap<>();
         topics.forEach(topic -> ids.put(topic.name(), topic.topicId()));
-        mirror.onLoop(
-                mirror.groups().standings(ids.keySet()),
-                groups -> leaders.statuses(ids.keySet(), statuses -> {
-                    List<Row> rows = rows(ids, groups, statuses.byPartition());
-                    ids.keySet().forEach(this::forget);
-                    differing.putAll(rows.stream()
-                            .filter(row -> row.difference() != null)
-                            .collect(Collectors.groupingBy(row -> row.at().topic())));
-                    done.accept(rows);
-                }),
-                failure -> {
-                    ids.keySet().forEach(topic -> failures.put(topic, Texts.reason(failure)));
-                    done.accept(List.of());
-                });
+        Consumer<Throwable> failed = failure -> {
+            ids.keySet().forEach(topic -> failures.put(topic, Texts.reason(failure)));
+            done.accept(List.of());
+        };
+        attempt(() -> mirror.groups().standings(ids.keySet()), failed)
+                .ifPresent(standings -> mirror.onLoop(
+                        standings,
+                        groups -> leaders.statuses(ids.keySet(), statuses -> attempt(
+                                        () -> remember(ids, rows(ids, groups, statuses.byPartition())), failed)
+                                .ifPresent(done)),
+                        failed));
+    }
+
+    private <T> Optional<T> attempt(Supplier<T> step, Consumer<Throwable> failed) {
+        try {
+            return Optional.of(step.get());
+        } catch (RuntimeException e) {
+            LOG.atError()
+                    .addKeyValue("mirror", mirror.name())
+                    .setCause(e)
+                    .log("The comparison of group offsets failed");
+            failed.accept(e);
+            return Optional.empty();
+        }
+    }
+
+    private List<Row> remember(Map<String, Uuid> ids, List<Row> rows) {
+        ids.keySet().forEach(this::forget);
+        differing.putAll(
+                rows.stream().filter(row -> row.difference() != null).collect(Collectors.groupingBy(row -> row.at()
+                        .topic())));
+        return rows;
     }
 
     private List<Row> rows(Map<String, Uuid> ids, Map<String, Standing> groups, Map<At, PartitionStatus> statuses) {

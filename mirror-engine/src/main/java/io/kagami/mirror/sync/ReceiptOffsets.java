@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -19,9 +20,12 @@ final class ReceiptOffsets {
 
     private final BiConsumer<Collection<LocalTopic>, Consumer<List<Row>>> comparison;
     private final List<Request> waiting = new ArrayList<>();
+    private final Executor loop;
     private boolean running;
 
-    ReceiptOffsets(BiConsumer<Collection<LocalTopic>, Consumer<List<Row>>> comparison) {
+    /** @param comparison must always call its consumer */
+    ReceiptOffsets(BiConsumer<Collection<LocalTopic>, Consumer<List<Row>>> comparison, Executor loop) {
+        this.loop = loop;
         this.comparison = comparison;
     }
 
@@ -41,9 +45,10 @@ final class ReceiptOffsets {
             running = false;
             Map<String, List<Row>> byTopic =
                     rows.stream().collect(Collectors.groupingBy(row -> row.at().topic()));
-            requests.forEach(request ->
-                    request.done().accept(byTopic.getOrDefault(request.topic().name(), List.of())));
-            next();
+            // A task for each, so that one that throws does not drop the others.
+            requests.forEach(request -> loop.execute(() ->
+                    request.done().accept(byTopic.getOrDefault(request.topic().name(), List.of()))));
+            loop.execute(this::next);
         });
     }
 }

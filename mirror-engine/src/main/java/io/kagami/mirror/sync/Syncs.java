@@ -49,7 +49,7 @@ public final class Syncs {
         this.synced = new SyncedGroups(mirror);
         this.groupSync = new GroupSync(mirror, source, synced, leaders);
         this.comparison = new GroupComparison(mirror, leaders, synced);
-        this.receiptOffsets = new ReceiptOffsets(comparison::compare);
+        this.receiptOffsets = new ReceiptOffsets(comparison::compare, mirror.executor()::post);
         this.clamp = new OffsetClamp(mirror, leaders, synced);
         this.groups = new SyncTimer(mirror, MirrorMeters.GROUPS, () -> groupsEveryMs(mirror), this::groupRound);
     }

@@ -9,8 +9,10 @@ import io.kagami.mirror.core.Receipt.GroupReceipt;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
+import io.kagami.mirror.sync.GroupComparison;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Set;
@@ -299,5 +301,27 @@ class GroupOffsetsSimulationTest {
         IntStream.range(0, 3000).forEach(i -> commitOnSource("g" + i, T0, 7));
         world.run(ROUND_MS);
         assertThat(world.groups.groups).hasSize(3001);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aComparisonThatThrowsHoldsUpNoReceipt(boolean inALaterTask) {
+        world.groups.brokenStandings = () -> {
+            if (inALaterTask) {
+                return CompletableFuture.completedFuture(Collections.singletonMap("billing", null));
+            }
+            throw new IllegalStateException("a bug");
+        };
+        assertThat(groupOffsets("t0")).isEmpty();
+
+        world.groups.brokenStandings = null;
+        assertThat(groupOffsets("t1")).extracting(GroupComparison.Row::offset).containsExactly(5L);
+    }
+
+    private List<GroupComparison.Row> groupOffsets(String topic) {
+        CompletableFuture<List<GroupComparison.Row>> rows = new CompletableFuture<>();
+        world.executor.post(() ->
+                world.mirror.syncs().groupOffsets(world.broker.topic(topic).orElseThrow(), rows::complete));
+        return await(rows);
     }
 }

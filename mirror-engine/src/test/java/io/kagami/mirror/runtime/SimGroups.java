@@ -27,6 +27,9 @@ final class SimGroups implements LocalGroups {
     final Map<String, Set<String>> subscriptions = new HashMap<>();
 
     boolean unavailable;
+    /** If set, replaces the response to {@link #standings}. */
+    Supplier<CompletionStage<Map<String, Standing>>> brokenStandings;
+
     private final Sim sim;
     private final Set<Runnable> running = new LinkedHashSet<>();
     /** Both null when nobody looks on. */
@@ -86,6 +89,9 @@ final class SimGroups implements LocalGroups {
 
     @Override
     public CompletionStage<Map<String, Standing>> standings(Set<String> topics) {
+        if (brokenStandings != null) {
+            return brokenStandings.get();
+        }
         return later(() -> Stream.concat(groups.keySet().stream(), subscriptions.keySet().stream())
                 .distinct()
                 .collect(Collectors.toMap(group -> group, group -> ofTopics(group, topics))));
