@@ -66,14 +66,14 @@ final class LogCleaning {
     }
 
     /** See {@link PartitionLog#compact}. */
-    Cleaned compact(Compactor compactor, long nowMs, LongSupplier bound, Executor writer)
+    Cleaned compact(Compactor compactor, long nowMs, LongSupplier bound, LongSupplier removalBound, Executor writer)
             throws CleaningFailed, Pace.Stopped {
         log.forceSealed(); // what survives depends on records that must not be lost any more
         Taken taken = onWriter(writer, () -> take(nowMs, bound));
         if (taken == null) {
             return Cleaned.nothing();
         }
-        Swapping swap = new Swapping(writer, bound, taken.generation());
+        Swapping swap = new Swapping(writer, bound, removalBound, taken.generation());
         try {
             Cleaned done = compactor.run(taken.round(swap));
             if (done.kind() == Cleaned.Kind.DONE) {
@@ -163,11 +163,13 @@ final class LogCleaning {
     private final class Swapping implements Round.Swap {
         private final Executor writer;
         private final LongSupplier bound;
+        private final LongSupplier removalBound;
         private final int generation;
 
-        Swapping(Executor writer, LongSupplier bound, int generation) {
+        Swapping(Executor writer, LongSupplier bound, LongSupplier removalBound, int generation) {
             this.writer = writer;
             this.bound = bound;
+            this.removalBound = removalBound;
             this.generation = generation;
         }
 
@@ -177,13 +179,24 @@ final class LogCleaning {
         }
 
         @Override
-        public boolean replace(List<Segment> old, Segment cleaned, long roundEnd) throws Pace.Stopped {
+        public long removalBound() {
+            return removalBound.getAsLong();
+        }
+
+        @Override
+        public boolean replace(List<Segment> old, Segment cleaned, long roundEnd, long removedEnd)
+                throws IOException, Pace.Stopped {
+            if (!valid()) {
+                return false;
+            }
+            // On this thread, so that the writer does not wait for the fsync and a full disk fails only the compaction.
+            log.removals().reserve(Math.max(removedEnd, log.view().removals().endOffset()));
             return onWriter(
                     writer,
                     () -> valid()
                             && log.options().compaction().enabled()
                             && roundEnd <= bound.getAsLong()
-                            && log.replace(old, cleaned));
+                            && log.replace(old, cleaned, removedEnd));
         }
     }
 }

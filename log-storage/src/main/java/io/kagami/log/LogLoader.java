@@ -56,6 +56,7 @@ final class LogLoader implements SegmentLoad.Sink {
     private EpochHistory epochs = EpochHistory.EMPTY;
     private ProducerSnapshots.Loaded snapshot;
     private long unbrokenFrom;
+    private long removedEnd;
 
     /**
      * What is known before.
@@ -74,6 +75,7 @@ final class LogLoader implements SegmentLoad.Sink {
      * A log ready for use; the caller owns the segments.
      *
      * @param unbrokenFrom base offset of the last segment with a gap before it, or of the first one
+     * @param removedEnd see {@link RemovalCheckpoint#read}
      */
     record State(
             SegmentList segments,
@@ -82,7 +84,8 @@ final class LogLoader implements SegmentLoad.Sink {
             long endOffset,
             EpochHistory epochs,
             ProducerTable producers,
-            ProducerSnapshots snapshots) {}
+            ProducerSnapshots snapshots,
+            long removedEnd) {}
 
     /** @param producerExpiryMs see {@link LogOptions} */
     LogLoader(Disk disk, Path directory, SegmentSettings settings, long producerExpiryMs, long nowMs) {
@@ -98,6 +101,7 @@ final class LogLoader implements SegmentLoad.Sink {
         List<Long> bases = List.copyOf(segmentBases());
         refuseIfGone(bases, before);
         tidy(bases);
+        removedEnd = RemovalCheckpoint.read(disk, directory);
         ProducerSnapshots snapshots = ProducerSnapshots.open(disk, directory);
         snapshots.removeStray(bases);
         unbrokenFrom = bases.isEmpty() ? 0 : bases.get(0);
@@ -130,7 +134,8 @@ final class LogLoader implements SegmentLoad.Sink {
             snapshots.removeAbove(end);
             epochs = epochs.truncateFromStart(start);
             EpochHistory known = before.clean() ? readEpochs(start, end).orElse(epochs) : epochs;
-            return new State(SegmentList.of(segments), unbrokenFrom, start, end, known, producers, snapshots);
+            return new State(
+                    SegmentList.of(segments), unbrokenFrom, start, end, known, producers, snapshots, removedEnd);
         } catch (IOException | RuntimeException e) {
             for (Segment segment : segments) {
                 segment.release();
@@ -185,7 +190,9 @@ final class LogLoader implements SegmentLoad.Sink {
                 SegmentList list = SegmentList.of(segments);
                 EpochHistory known = readEpochs(start, end).orElse(EpochHistory.EMPTY);
                 boolean right = agree(known, list, start) && known.lastEpoch() >= epochs.lastEpoch();
-                state = right ? new State(list, unbrokenFrom, start, end, known, producers, snapshots) : null;
+                state = right
+                        ? new State(list, unbrokenFrom, start, end, known, producers, snapshots, removedEnd)
+                        : null;
             }
             return state;
         } finally {

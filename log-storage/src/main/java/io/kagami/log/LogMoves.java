@@ -340,6 +340,7 @@ public final class LogMoves {
         try {
             move.copy.follow(log.view(), Pace.UNLIMITED);
             move.copy.force();
+            log.removals().copyTo(move.copy.directory());
             snapshots = ProducerSnapshots.open(disk, move.copy.directory());
             synchronized (from.monitor(name)) {
                 rename(move, log, from);

@@ -62,6 +62,11 @@ public interface LogView {
     /** Largest producer id seen in any batch that a broker can have handed out (up to 2^62); -1 when none. */
     long maxProducerId();
 
+    /** The tombstones and transaction markers that this view lacks because of compaction. */
+    default Removals removals() {
+        return Removals.NONE;
+    }
+
     /** A timestamp in ms and an offset. */
     record TimestampOffset(long timestampMs, long offset) {}
 

@@ -56,6 +56,15 @@ public interface PartitionLog {
                 : Optional.of(appendMirrored(batches));
     }
 
+    /**
+     * As {@link #appendMirroredUpTo}, for batches from the partition's leader. This log then lacks what compaction has removed there.
+     *
+     * @param leaderRemovedEnd the end offset of the leader's {@link Removals}
+     */
+    default Optional<Appended> appendReplicated(int leaderEpoch, ByteBuffer batches, long leaderRemovedEnd) {
+        return appendMirroredUpTo(leaderEpoch, batches);
+    }
+
     /** What is known of the producers; to be looked at, not changed. */
     ProducerTable producers();
 
@@ -123,6 +132,17 @@ public interface PartitionLog {
      */
     Cleaned compact(Compactor compactor, long nowMs, LongSupplier bound, Executor writer)
             throws CleaningFailed, Pace.Stopped;
+
+    /**
+     * As above.
+     *
+     * @param removalBound tombstones and transaction markers at or above it stay even if they have expired; asked before each new segment
+     */
+    default Cleaned compact(
+            Compactor compactor, long nowMs, LongSupplier bound, LongSupplier removalBound, Executor writer)
+            throws CleaningFailed, Pace.Stopped {
+        return compact(compactor, nowMs, () -> Math.min(bound.getAsLong(), removalBound.getAsLong()), writer);
+    }
 
     void reconfigure(LogOptions options);
 

@@ -4,6 +4,7 @@ import io.kagami.log.clean.Cleaned;
 import io.kagami.log.clean.CleaningFailed;
 import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Pace;
+import io.kagami.log.clean.Round;
 import io.kagami.log.clean.core.DirtyRange;
 import io.kagami.log.clean.core.RetentionPlan;
 import io.kagami.log.core.BatchHeader;
@@ -49,6 +50,7 @@ final class SegmentedLog implements PartitionLog {
     private final SegmentChain chain;
     private final RecoveryPoint recovery;
     private final LogCleaning cleaning;
+    private final RemovalCheckpoint removals;
     private final DiskSpace space;
     private volatile LogOptions options;
     private long startOffset;
@@ -83,6 +85,7 @@ final class SegmentedLog implements PartitionLog {
         this.recovery =
                 new RecoveryPoint(name, written, Math.min(recoveryPoint, state.endOffset()), state.startOffset());
         this.cleaning = new LogCleaning(this, chain, recovery, cleanedTo);
+        this.removals = new RemovalCheckpoint(disk, directory, state.removedEnd(), cleanedTo, state.endOffset());
         this.startOffset = state.startOffset();
         this.endOffset = state.endOffset();
         this.epochs = state.epochs();
@@ -211,6 +214,23 @@ final class SegmentedLog implements PartitionLog {
                 fitsActiveSegment(batches.remaining(), next - 1, maxTimestampMs)
                         ? writeWithoutRoll(batches, baseOffset)
                         : write(batches, baseOffset));
+    }
+
+    @Override
+    public Optional<Appended> appendReplicated(int leaderEpoch, ByteBuffer batches, long leaderRemovedEnd) {
+        if (leaderRemovedEnd <= endOffset) {
+            return appendMirroredUpTo(leaderEpoch, batches);
+        }
+        requireOnline();
+        try {
+            removals.reserve(leaderRemovedEnd);
+        } catch (IOException e) {
+            throw goOffline(Fence.APPEND, e);
+        }
+        Optional<Appended> appended = appendMirroredUpTo(leaderEpoch, batches);
+        removals.onRemoved(Math.min(leaderRemovedEnd, endOffset));
+        publish();
+        return appended;
     }
 
     /** Whether no batch of an append can roll the segment, which saves a pass over their headers. */
@@ -366,6 +386,7 @@ final class SegmentedLog implements PartitionLog {
                 producers = ProducerRebuild.at(endOffset, snapshots, chain.list(), producers.maxProducerId());
             }
             snapshots.take(endOffset, producers);
+            removals.onTruncated(endOffset);
         } catch (IOException | InternalError e) {
             throw goOffline("truncate", e);
         }
@@ -398,6 +419,7 @@ final class SegmentedLog implements PartitionLog {
             snapshots.removeAbove(-1);
             cleaning.lowerTo(offset);
             chain.restartAt(offset, clock.millis());
+            removals.onTruncated(0);
         } catch (IOException | InternalError e) {
             throw goOffline("restart", e);
         }
@@ -493,15 +515,33 @@ final class SegmentedLog implements PartitionLog {
     @Override
     public Cleaned compact(Compactor compactor, long nowMs, LongSupplier bound, Executor writer)
             throws CleaningFailed, Pace.Stopped {
-        return cleaning.compact(compactor, nowMs, bound, writer);
+        return compact(compactor, nowMs, bound, () -> Long.MAX_VALUE, writer);
     }
 
-    /** Swaps a compacted segment in; false when the old ones are no longer all there. */
-    boolean replace(List<Segment> old, Segment cleaned) {
+    @Override
+    public Cleaned compact(
+            Compactor compactor, long nowMs, LongSupplier bound, LongSupplier removalBound, Executor writer)
+            throws CleaningFailed, Pace.Stopped {
+        return cleaning.compact(compactor, nowMs, bound, removalBound, writer);
+    }
+
+    RemovalCheckpoint removals() {
+        return removals;
+    }
+
+    /**
+     * Swaps a compacted segment in; false when the old ones are no longer all there.
+     *
+     * @param removedEnd see {@link Round.Swap#replace}; it must have been reserved
+     */
+    boolean replace(List<Segment> old, Segment cleaned, long removedEnd) {
         requireOnline();
         try {
             boolean done = chain.replace(
                     old, cleaned, clock.millis(), options.retention().fileDeleteDelayMs());
+            if (done && removedEnd > 0) {
+                removals.onRemoved(removedEnd);
+            }
             publish();
             return done;
         } catch (IOException | InternalError e) {
@@ -606,7 +646,8 @@ final class SegmentedLog implements PartitionLog {
 
     /** What this log is, told of copies of its segments. Writer only. */
     LogLoader.State with(SegmentList copies, long unbrokenFrom, ProducerSnapshots copied) {
-        return new LogLoader.State(copies, unbrokenFrom, startOffset, endOffset, epochs, producers, copied);
+        return new LogLoader.State(
+                copies, unbrokenFrom, startOffset, endOffset, epochs, producers, copied, removals.copied());
     }
 
     /** The log goes on in another directory, where all of it is on disk; the caller gives up the segments. Writer only. */
@@ -636,7 +677,8 @@ final class SegmentedLog implements PartitionLog {
                 producers.lastStableOffset(endOffset),
                 epochs,
                 producers.maxProducerId(),
-                chain.sizeInBytes());
+                chain.sizeInBytes(),
+                removals.current());
     }
 
     private void requireOnline() {

@@ -36,6 +36,7 @@ final class SegmentedView implements LogView {
     private final EpochHistory epochs;
     private final long maxProducerId;
     private final long sizeInBytes;
+    private final Removals removals;
 
     SegmentedView(
             LogName name,
@@ -45,7 +46,8 @@ final class SegmentedView implements LogView {
             long lastStableOffset,
             EpochHistory epochs,
             long maxProducerId,
-            long sizeInBytes) {
+            long sizeInBytes,
+            Removals removals) {
         this.name = name;
         this.segments = segments;
         this.lastSegmentBytes = segments.last().size();
@@ -56,6 +58,12 @@ final class SegmentedView implements LogView {
         this.epochs = epochs;
         this.maxProducerId = maxProducerId;
         this.sizeInBytes = sizeInBytes;
+        this.removals = removals;
+    }
+
+    @Override
+    public Removals removals() {
+        return removals;
     }
 
     SegmentList segments() {

@@ -227,13 +227,14 @@ public final class Compactor {
                     round.disk(), round.directory(), base, FileNames.CLEANED, round.settings(), round.nowMs());
             boolean swapped = false;
             try {
+                survivors.beginSegment(round.swap().removalBound());
                 CleanedWriter writer = new CleanedWriter(cleaned, writeBuffer, pace);
                 for (Segment source : old) {
                     copy(source, source == old.get(old.size() - 1), survivors, writer, cleaned);
                 }
                 writer.finish();
                 int written = cleaned.size();
-                swapped = round.swap().replace(old, cleaned, roundEnd);
+                swapped = round.swap().replace(old, cleaned, roundEnd, survivors.removedEnd());
                 if (swapped) {
                     old.forEach(source -> bytesBefore += source.size());
                     bytesAfter += written;

@@ -40,12 +40,17 @@ public record Round(
         /** False once the log was cut, deleted or taken offline since the picture was taken. Any thread. */
         boolean valid();
 
+        /** Tombstones and transaction markers at or above this offset stay. It can change during a compaction. */
+        long removalBound();
+
         /**
          * Puts a new segment in the place of old ones, if the log has not changed in a way that makes it wrong; returns when that is done.
          *
          * @param roundEnd records below this offset were looked at to decide what survives
+         * @param removedEnd the offset after the last expired tombstone or marker that the new segment lacks, or 0
          * @return false when the log did change: the new segment must be thrown away
          */
-        boolean replace(List<Segment> old, Segment cleaned, long roundEnd) throws IOException, Pace.Stopped;
+        boolean replace(List<Segment> old, Segment cleaned, long roundEnd, long removedEnd)
+                throws IOException, Pace.Stopped;
     }
 }

@@ -26,6 +26,8 @@ public final class Survivors {
     private boolean setHorizon;
     private long horizonMs;
     private int records;
+    private long removalBound = Long.MAX_VALUE;
+    private long removedEnd;
 
     /** What becomes of a batch. */
     public enum Fate {
@@ -57,6 +59,17 @@ public final class Survivors {
         this.sweep = sweep;
         this.nowMs = nowMs;
         this.deleteRetentionMs = deleteRetentionMs;
+    }
+
+    /** Starts a new segment, in which tombstones and markers at or above the bound stay even if they have expired. */
+    public void beginSegment(long bound) {
+        removalBound = bound;
+        removedEnd = 0;
+    }
+
+    /** The offset after the last expired tombstone or marker that was left out of this segment, or 0. */
+    public long removedEnd() {
+        return removedEnd;
     }
 
     /**
@@ -99,9 +112,18 @@ public final class Survivors {
             records = 1;
         } else {
             // the marker itself tells the epoch of its producer; an empty batch would not
-            all = horizonMs > nowMs || isLastOfProducer(buf, at);
+            all = horizonMs > nowMs || isLastOfProducer(buf, at) || !remove(BatchHeader.lastOffset(buf, at));
             none = !all;
         }
+    }
+
+    /** Records the removal of an expired tombstone or marker, unless a follower still needs it. */
+    private boolean remove(long offset) {
+        if (offset >= removalBound) {
+            return false;
+        }
+        removedEnd = offset + 1;
+        return true;
     }
 
     private boolean isLastOfProducer(ByteBuffer buf, int at) {
@@ -131,7 +153,7 @@ public final class Survivors {
         if (key == null || last.get(key) > offset) {
             return false;
         }
-        return hasValue || legacy || horizonMs < 0 || nowMs < horizonMs;
+        return hasValue || legacy || horizonMs < 0 || nowMs < horizonMs || !remove(offset);
     }
 
     public Fate end() {
