@@ -63,6 +63,7 @@ class ClusterSimulationTest {
         "HIGH_WATERMARK_BELOW_MIN_ISR, too few copies",
         "NO_TRUNCATION, committed",
         "POWER_LOSS_COUNTS_AS_CLEAN, committed",
+        "OLDER_COPY_COUNTS_AS_CURRENT, committed",
         "NO_POINT_AFTER_ELECTION, committed",
         "NO_POINT_AT_START, committed",
         "REPORT_BEFORE_TRUNCATION, committed",

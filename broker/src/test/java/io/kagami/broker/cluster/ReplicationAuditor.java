@@ -33,6 +33,7 @@ final class ReplicationAuditor {
         NEW_START,
         RECREATION,
         UNCLEAN_ELECTION,
+        OLDER_COPY,
         SNAPSHOT_RESTORED
     }
 
@@ -150,6 +151,12 @@ final class ReplicationAuditor {
                             .replicas()
                             .containsAll(partition.mirroring().pending().keySet()),
                     () -> "A truncation is pending for a broker without a replica: " + partition);
+            require(
+                    partition.lost().stream()
+                            .noneMatch(id -> partition.isr().contains(id)
+                                    || partition.elr().contains(id)
+                                    || partition.lastKnownElr().contains(id)),
+                    () -> "A lost replica is trusted: " + partition);
             require(
                     partition.isr().stream().allMatch(image.brokers()::isActive),
                     () -> "A fenced broker is in the ISR: " + partition);

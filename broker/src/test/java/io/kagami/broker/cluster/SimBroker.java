@@ -1,5 +1,8 @@
 package io.kagami.broker.cluster;
 
+import java.util.Optional;
+import io.kagami.broker.core.replication.DirectoryStamp;
+import io.kagami.broker.core.cluster.ReplicationChange.DirectoriesStamped;
 import io.kagami.broker.cluster.ReplicationAuditor.Occurrence;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
@@ -46,6 +49,15 @@ final class SimBroker {
         final MemoryDisk metadata = new MemoryDisk();
         final Map<PartitionId, SimLog> logs = new LinkedHashMap<>();
         long cleanEpoch = -1;
+        Optional<DirectoryStamp> stamp = Optional.empty();
+        /** An earlier copy of the logs and their stamp; null if none was taken. */
+        Storage backup;
+
+        void replaceLogsBy(Storage other) {
+            logs.clear();
+            other.logs.forEach((id, log) -> logs.put(id, log.copy()));
+            stamp = other.stamp;
+        }
     }
 
     /** Shows the auditor each record when it is applied, which is before any replica can follow it. */
@@ -96,6 +108,7 @@ final class SimBroker {
     private boolean reporting;
     private boolean changingIsrs;
     private boolean leaving;
+    private boolean serving;
 
     SimBroker(SimCluster world, int id, Storage storage) {
         this.world = world;
@@ -129,12 +142,37 @@ final class SimBroker {
                 return;
             }
             epoch = image.brokers().epoch(id);
-            List<PartitionId> found = List.copyOf(storage.logs.keySet());
-            machine.prepare((before, after) -> follow(after));
-            replicas.values().stream()
-                    .filter(replica -> !found.contains(replica.id))
-                    .forEach(replica -> replica.unreported = Failure.LOST);
+            audit(image);
         });
+    }
+
+    /** As {@code DirectoryAudit}: the losses are recorded first, then the directory is stamped, and then its logs are used. */
+    private void audit(ClusterImage image) {
+        boolean current = DirectoryStamp.isCurrent(
+                        storage.stamp, image.brokers().node(id).orElseThrow())
+                || world.planted == SimCluster.Fault.OLDER_COPY_COUNTS_AS_CURRENT;
+        List<PartitionId> lost = SimCluster.PARTITIONS.stream()
+                .filter(partition -> !current || !storage.logs.containsKey(partition))
+                .toList();
+        Runnable serve = () -> restamp(() -> {
+            serving = true;
+            machine.prepare((before, after) -> follow(after));
+        });
+        BrokerReports.losses(image, id, epoch, lost).stream()
+                .findFirst()
+                .ifPresentOrElse(losses -> commit(losses, serve), serve);
+    }
+
+    void restamp(Runnable then) {
+        DirectoryStamp next = storage.stamp
+                .orElseGet(() -> new DirectoryStamp(new Uuid(2, world.random.nextLong()), 0))
+                .next(image().index());
+        storage.stamp = Optional.of(next);
+        commit(new DirectoriesStamped(id, epoch, Map.of(next.directoryId(), next.value())), then);
+    }
+
+    private void commit(ClusterRecord record, Runnable then) {
+        proposeUnreliably(record, image -> later(image == null ? SimCluster.TICK_MS : 0, image == null ? () -> commit(record, then) : then));
     }
 
     /** The consumer gets null if the record was refused or its outcome is unknown. */
@@ -214,6 +252,8 @@ final class SimBroker {
     void tick() {
         if (epoch >= 0) {
             control(raft.quorum());
+        }
+        if (serving) {
             heartbeat(raft.quorum());
             report();
             changeIsrs();
@@ -261,15 +301,7 @@ final class SimBroker {
                         replicas.values().stream().map(SimReplica::describe).toList())
                 .ifPresent(change -> {
                     reporting = true;
-                    proposeUnreliably(change, image -> {
-                        reporting = false;
-                        if (image != null && change instanceof ReplicasFailed failed) {
-                            replicas.values().stream()
-                                    .filter(replica -> failed.partitions().contains(replica.id)
-                                            && replica.unreported == failed.failure())
-                                    .forEach(replica -> replica.unreported = null);
-                        }
-                    });
+proposeUnreliably(change, image -> reporting = false);
                 });
     }
 
@@ -301,7 +333,7 @@ final class SimBroker {
     void shutDown() {
         leaving = true;
         propose(new BrokerFenced(id, epoch), image -> {
-            if (replicas.values().stream().noneMatch(replica -> replica.offline || replica.unreported != null)) {
+            if (serving && replicas.values().stream().noneMatch(replica -> replica.offline)) {
                 storage.cleanEpoch = epoch;
                 storage.logs.values().forEach(SimLog::flushed);
             }

@@ -1,5 +1,6 @@
 package io.kagami.broker.cluster;
 
+import io.kagami.broker.core.replication.DirectoryStamp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.cluster.ReplicationAuditor.Occurrence;
@@ -33,7 +34,7 @@ import org.apache.kafka.common.Uuid;
 
 /**
  * Three voters and up to two broker-only nodes on one thread and a simulated clock. Messages are lost, delayed and repeated, and nodes crash,
- * pause and lag without limit. Data is destroyed on one node at a time, which is what a minimum ISR of two must survive.
+ * pause and lag without limit. Data is destroyed or rolled back on one node at a time, which is what a minimum ISR of two must survive.
  *
  * <p>There is an ordinary topic and a mirror topic. Some seeds have unclean elections instead of destroyed data.
  */
@@ -43,7 +44,7 @@ final class SimCluster {
 
     static final long TICK_MS = 100;
     private static final Uuid TOPIC = new Uuid(7, 7);
-    private static final List<PartitionId> PARTITIONS = List.of(
+    static final List<PartitionId> PARTITIONS = List.of(
             new PartitionId(TOPIC, 0),
             new PartitionId(TOPIC, 1),
             new PartitionId(SimOperator.TOPIC, 0),
@@ -55,6 +56,7 @@ final class SimCluster {
         HIGH_WATERMARK_BELOW_MIN_ISR,
         NO_TRUNCATION,
         POWER_LOSS_COUNTS_AS_CLEAN,
+        OLDER_COPY_COUNTS_AS_CURRENT,
         NO_POINT_AFTER_ELECTION,
         NO_POINT_AT_START,
         REPORT_BEFORE_TRUNCATION,
@@ -171,6 +173,10 @@ final class SimCluster {
             return;
         }
         operator.act();
+        if (storage[id].backup == null || random.nextInt(8) == 0) {
+            storage[id].backup = new Storage();
+            storage[id].backup.replaceLogsBy(storage[id]);
+        }
         switch (random.nextInt(12)) {
             case 0, 1 -> stop(id);
             case 2 -> broker.shutDown();
@@ -242,7 +248,11 @@ final class SimCluster {
         damaged = broker.id;
         Storage disk = storage[broker.id];
         SimReplica replica = broker.replicas.get(partition);
-        int kind = random.nextInt(3);
+        int kind = random.nextInt(4);
+        if (kind == 3) {
+            restoreBackup(broker, disk);
+            return;
+        }
         if (kind == 0 && replica != null) {
             replica.offline = true;
             replica.log.damagedFrom = Math.max(0, replica.log.endOffset() - random.nextInt(20));
@@ -250,13 +260,24 @@ final class SimCluster {
         }
         disk.logs.values().forEach(this::interruptFlush);
         if (kind == 1) {
-            disk.logs.clear();
+            disk.replaceLogsBy(new Storage());
         }
         PARTITIONS.stream()
                 .filter(disk.logs::containsKey)
                 .map(disk.logs::get)
                 .forEach(log -> log.truncateTo(Math.max(log.startOffset(), log.endOffset() - random.nextInt(20))));
         if (planted == Fault.POWER_LOSS_COUNTS_AS_CLEAN) {
+            disk.cleanEpoch = broker.epoch;
+        }
+        stop(broker.id);
+    }
+
+    /** The metadata directory stays current, and says that the shutdown was clean if only the stamp can reveal the copy. */
+    private void restoreBackup(SimBroker broker, Storage disk) {
+        disk.replaceLogsBy(disk.backup);
+        if (!DirectoryStamp.isCurrent(
+                disk.stamp, broker.image().brokers().node(broker.id).orElseThrow())) {
+            auditor.note(Occurrence.OLDER_COPY);
             disk.cleanEpoch = broker.epoch;
         }
         stop(broker.id);
@@ -272,7 +293,7 @@ final class SimCluster {
                 return false;
             }
         }
-        return replicas().noneMatch(replica -> replica.offline || replica.unreported != null)
+        return replicas().noneMatch(replica -> replica.offline)
                 && PARTITIONS.stream()
                         .flatMap(id -> image().partition(id).stream())
                         .allMatch(SimCluster::inSync);

@@ -58,6 +58,15 @@ public final class SimLog implements LogView {
         batches.addAll(appended);
     }
 
+    /** What a snapshot of the volume has, which lacks a truncation that is not flushed. */
+    SimLog copy() {
+        SimLog copy = new SimLog();
+        Contents contents = onDisk != null ? onDisk : new Contents(startOffset, batches);
+        copy.restartAt(contents.startOffset());
+        copy.append(contents.batches());
+        return copy;
+    }
+
     SimLog recovered() {
         truncateTo(Math.max(startOffset, damagedFrom));
         damagedFrom = Long.MAX_VALUE;

@@ -33,7 +33,6 @@ final class SimReplica {
     final ReplicaState state;
     TopicImage topic;
     PartitionImage image;
-    Failure unreported;
     boolean offline;
     /** The last leader epoch in which the log is known to have matched the leader's. */
     int matchedEpoch = -1;
@@ -54,6 +53,10 @@ final class SimReplica {
     private long appliedIndex = -1;
     private long durableIndex = -1;
     private long flushedAtMs;
+    /** A truncation is applied, and the directory has not been stamped since. */
+    private boolean stampOwed;
+
+    private boolean stamping;
 
     SimReplica(SimCluster world, SimBroker broker, PartitionId id, SimLog log) {
         this.world = world;
@@ -96,6 +99,7 @@ final class SimReplica {
     private void truncate(Truncation truncation) {
         if (log.apply(truncation)) {
             flushedAtMs = Math.max(flushedAtMs, world.nowMs + world.diskDelayMs());
+            stampOwed = true;
         }
         replaced();
     }
@@ -114,11 +118,11 @@ final class SimReplica {
             return LocalReplica.offline(id);
         }
         long truncatedIndex = world.planted == Fault.REPORT_BEFORE_FLUSH ? appliedIndex : durableIndex;
-        LocalReplica report = LocalReplica.of(id, broker.id, image, log, unreported, truncatedIndex);
+        LocalReplica report = LocalReplica.of(id, broker.id, image, log, null, truncatedIndex);
         if (report.point() != null
                 && world.planted == (dueByElection ? Fault.NO_POINT_AFTER_ELECTION : Fault.NO_POINT_AT_START)) {
             TruncationPoint none = new TruncationPoint(id, image.leaderEpoch(), NOTHING, false);
-            return new LocalReplica(id, report.end(), unreported, truncatedIndex, none);
+            return new LocalReplica(id, report.end(), null, truncatedIndex, none);
         }
         return report;
     }
@@ -133,13 +137,19 @@ final class SimReplica {
         }
         if (world.nowMs >= flushedAtMs) {
             log.flushed();
-            durableIndex = appliedIndex;
+            if (stampOwed && !stamping) {
+                stampOwed = false;
+                stamping = true;
+                broker.restamp(() -> stamping = false);
+            } else if (!stamping) {
+                durableIndex = appliedIndex;
+            }
         }
         if (!settled()) {
             return;
         }
         if (!state.leads()) {
-            if (image.leader() != PartitionImage.NO_LEADER && world.nowMs >= fetchDueMs) {
+            if (image.leader() != PartitionImage.NO_LEADER && world.nowMs >= fetchDueMs && !stampOwed && !stamping) {
                 fetch(log.endOffset(), log.lastEpoch());
             }
         } else if (image.mirroring().readOnly()) {
@@ -234,6 +244,7 @@ final class SimReplica {
                 replaced();
             } else if (response.diverging() != null) {
                 log.truncateTo(Divergence.truncationOffset(log, response.diverging()));
+                stampOwed = true;
                 replaced();
             } else {
                 matchedEpoch = fetch.leaderEpoch();
@@ -246,8 +257,8 @@ final class SimReplica {
     }
 
     void audit() {
-        // An offline log is truncated only when it returns.
-        if (!offline || !image.mirroring().pending().containsKey(broker.id)) {
+        // An offline log is truncated only when it returns, and a lost one serves nobody.
+        if (!image.lost().contains(broker.id) && (!offline || !image.mirroring().pending().containsKey(broker.id))) {
             world.auditor.check(broker.id, this);
         }
     }

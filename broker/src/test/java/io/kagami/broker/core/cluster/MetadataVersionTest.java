@@ -1,5 +1,10 @@
 package io.kagami.broker.core.cluster;
 
+import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
+import io.kagami.broker.core.cluster.ReplicationChange.Failure;
+import io.kagami.broker.core.cluster.ReplicationChange.LogEndReport;
+import io.kagami.broker.core.cluster.ReplicationChange.LogEndsReported;
+import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
 import static io.kagami.broker.core.cluster.TestCluster.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -200,6 +205,25 @@ class MetadataVersionTest {
         TopicImage topic = cluster.state().topics().get(OwnTopics.MIRROR_STATE);
         assertThat(cluster.state().policy(topic).minIsr(cluster.partition())).isEqualTo(minIsr);
         assertThat(snapshotVersion()).isEqualTo(snapshot);
+    }
+
+    /** Replica 1 ends with a record of epoch 2 that was never committed, replica 2 has lost its log, and replica 3 has crashed. */
+    @ParameterizedTest
+    @CsvSource({"4 4 4, 1", "4 5 5, 1", "5 5 5, 3"})
+    void aCrashedMemberOfTheIsrOutranksALaterEpochFromVersion5(String versions, int leader) {
+        registerAll(versions);
+        cluster.withTopic("t", 2, 1, 2, 3);
+        cluster.fence(1, 2, 3);
+        cluster.apply(new ReplicasFailed(3, cluster.epoch(3), Failure.RECOVERED, List.of(PARTITION)));
+        cluster.apply(new ReplicasFailed(2, cluster.epoch(2), Failure.LOST, List.of(PARTITION)));
+        List<LogEnd> ends = List.of(new LogEnd(2, 6), new LogEnd(-1, 0), new LogEnd(1, 6));
+        for (int id = 1; id <= ends.size(); id++) {
+            cluster.unfence(id);
+            LogEndReport report =
+                    new LogEndReport(PARTITION, cluster.partition().leaderEpoch(), ends.get(id - 1));
+            cluster.apply(new LogEndsReported(id, cluster.epoch(id), List.of(report)));
+        }
+        assertThat(cluster.partition().leader()).isEqualTo(leader);
     }
 
     @ParameterizedTest
