@@ -59,6 +59,7 @@ import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.quota.ClientQuotas;
+import io.kagami.broker.replication.DirectoryAuditLoop;
 import io.kagami.broker.status.ClusterStatus;
 import io.kagami.broker.status.StatusPage;
 import io.kagami.broker.time.AwakeTime;
@@ -213,10 +214,14 @@ public final class Broker implements AutoCloseable {
                         clock,
                         live.now().recoveryThreads()));
         dataDirectories = logs;
+        missing.set("recording the state of the log directories in the metadata");
+        DirectoryAuditLoop audit = begun("directory audit", member.auditOf(logs, fatal));
+        audit.start();
+        missing.set("opening the partitions");
         begun("connections", server::closeConnections);
         PartitionLoops loops = begun("partition loops", new PartitionLoops(config.partitionLoops(), fatal));
         partitions = new PartitionTable(
-                logs, loops, this::logOptions, () -> live.now().topicDefaults(), member.localNode());
+                logs, loops, this::logOptions, () -> live.now().topicDefaults(), member.localNode(audit));
         begun("partitions", partitions::close);
         cluster.prepare((before, after) -> {
             live.adopt(after);

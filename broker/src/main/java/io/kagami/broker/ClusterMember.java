@@ -5,12 +5,16 @@ import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.config.DynamicBrokerConfig;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.Registration.Endpoint;
+import io.kagami.broker.partition.DirectoryEvidence;
 import io.kagami.broker.partition.LocalNode;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.peer.ClusterNetwork;
+import io.kagami.broker.replication.DirectoryAuditLoop;
 import io.kagami.broker.replication.ReplicationFiles;
 import io.kagami.broker.replication.ReplicationLoop;
 import io.kagami.broker.replication.ReplicationThrottle;
+import io.kagami.broker.replication.StampFile;
+import io.kagami.log.LogDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
@@ -38,10 +42,12 @@ final class ClusterMember implements AutoCloseable {
             RaftCluster cluster,
             ClusterNetwork network,
             LongSupplier nowMs,
-            BiConsumer<String, Throwable> fatal) {
+            BiConsumer<String, Throwable> fatal)
+            throws IOException {
         if (!cluster.image().brokers().singleNode()) {
             ControllerLink.requireListener(network);
         }
+        new StampFile(cluster.image().clusterId(), config.nodeId()).refuseForeign(config.logDirs());
         this.cluster = cluster;
         this.nowMs = nowMs;
         this.files = new ReplicationFiles(config.metadataDir());
@@ -68,8 +74,12 @@ final class ClusterMember implements AutoCloseable {
         this.loop = new ReplicationLoop(cluster, settings, network, brokerEpoch, nowMs, fatal);
     }
 
-    LocalNode localNode() {
-        return new LocalNode(cluster.nodeId(), nowMs, files.watermarks());
+    DirectoryAuditLoop auditOf(LogDirectory logs, BiConsumer<String, Throwable> fatal) {
+        return new DirectoryAuditLoop(cluster, brokerEpoch, logs, fatal);
+    }
+
+    LocalNode localNode(DirectoryEvidence evidence) {
+        return new LocalNode(cluster.nodeId(), nowMs, files.watermarks(), evidence);
     }
 
     ReplicationThrottle leaderThrottle() {

@@ -6,6 +6,7 @@ import io.kagami.broker.core.adopt.Journal;
 import io.kagami.broker.core.adopt.Journal.Way;
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
+import io.kagami.broker.replication.StampFile;
 import io.kagami.log.DirectoryNames;
 import io.kagami.log.LogName;
 import io.kagami.log.OffsetTable;
@@ -122,6 +123,8 @@ public final class Adoption {
 
     /** Does what is not done yet. */
     void finish(Journal journal) {
+        // The adopted logs are this node's, whichever node used the directory before.
+        step("removing the directory's stamp", () -> disk.delete(target.resolve(StampFile.NAME)));
         step("recording the shutdown state", () -> settleCleanMark(journal));
         for (Journal.Log log : journal.logs()) {
             step((journal.way() == Way.COPY ? "copying " : "taking ") + log.name(), () -> take(journal, log));

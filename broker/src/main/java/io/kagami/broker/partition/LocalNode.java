@@ -11,7 +11,8 @@ import java.util.function.LongSupplier;
  * @param nowMs a monotonic clock that stands still while the process is paused
  * @param checkpoint the watermarks that the previous run stored
  */
-public record LocalNode(int id, LongSupplier nowMs, Map<PartitionId, Watermarks> checkpoint) {
+public record LocalNode(
+        int id, LongSupplier nowMs, Map<PartitionId, Watermarks> checkpoint, DirectoryEvidence evidence) {
     /** For metadata without registered brokers, where every partition is local and has one replica. */
-    static final LocalNode UNREGISTERED = new LocalNode(-1, () -> 0, Map.of());
+    static final LocalNode UNREGISTERED = new LocalNode(-1, () -> 0, Map.of(), DirectoryEvidence.NONE);
 }

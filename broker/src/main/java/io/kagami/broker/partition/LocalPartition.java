@@ -99,7 +99,7 @@ final class LocalPartition implements Replica {
             SpaceGate space,
             Runnable onTruncated) {
         this.topic = topic;
-        this.truncation = new PendingTruncation(node.id(), onTruncated);
+        this.truncation = new PendingTruncation(node, onTruncated);
         this.topicId = topicId;
         this.number = number;
         this.loop = loop;
@@ -217,6 +217,10 @@ final class LocalPartition implements Replica {
                     long end = log.view().endOffset();
                     if (response.leaderEpoch() == leaderEpoch && response.fetchOffset() == end && role.settled()) {
                         space.replicate(this, log, response);
+                    }
+                    // Records that a crash or a restore brought back could outrank the committed ones in an election.
+                    if (log.view().endOffset() < end) {
+                        return truncation.durable(flushed());
                     }
                     boolean grew = log.view().endOffset() > end;
                     if (grew) {
@@ -449,10 +453,8 @@ final class LocalPartition implements Replica {
     private void applyPendingTruncation(Mirroring mirroring) {
         truncation
                 .due(mirroring)
-                .ifPresent(pending -> upkeep(online -> {
-                    boolean changed = truncate(pending.truncation());
-                    truncation.applied(pending, changed ? flushed() : CompletableFuture.completedFuture(null));
-                }));
+                .ifPresent(pending ->
+                        upkeep(online -> truncation.applied(pending, truncate(pending.truncation()), this::flushed)));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.kagami.broker.partition;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationChange.Failure;
 import io.kagami.broker.core.cluster.ReplicationPolicy;
@@ -19,6 +20,7 @@ import io.kagami.log.SalvageFile;
 import io.kagami.log.StorageFault;
 import io.kagami.mirror.core.Phase;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -32,9 +34,11 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,6 +64,7 @@ public final class PartitionTable implements Partitions {
     private final LocalNode node;
     private final SpaceGate space;
     private final CleaningGate cleaning = new CleaningGate();
+    private final AtomicBoolean auditing = new AtomicBoolean();
     private volatile Tables tables = new Tables(Map.of(), Map.of());
     private volatile ClusterImage image = ClusterState.EMPTY;
     private volatile Phases phases = (topic, partition) -> null;
@@ -176,7 +181,6 @@ public final class PartitionTable implements Partitions {
             publish(Map.of(), gone);
             removal.delete(List.copyOf(gone.values()));
         }
-        Set<LogName> lost = starting && !after.brokers().singleNode() ? missingLogs(after) : Set.of();
         List<TopicImage> changed = changes.stream()
                 .map(TopicChange::after)
                 .filter(Objects::nonNull)
@@ -197,27 +201,12 @@ public final class PartitionTable implements Partitions {
         }
         await(work);
         if (starting && !after.brokers().singleNode()) {
-            made.forEach((name, partition) -> partition
-                    .role()
-                    .damaged(
-                            lost.contains(name)
-                                    ? Failure.LOST
-                                    : directory.stoppedCleanly(name) ? null : Failure.RECOVERED));
+            made.forEach((name, partition) ->
+                    partition.role().damaged(directory.stoppedCleanly(name) ? null : Failure.RECOVERED));
         }
         if (!made.isEmpty()) {
             publish(made, Map.of());
         }
-    }
-
-    private Set<LogName> missingLogs(ClusterImage image) {
-        Set<LogName> missing = hosted(image);
-        missing.removeIf(name -> directory
-                .get(name)
-                .filter(log -> log.offline()
-                        || log.topicId()
-                                .equals(toJava(image.topics().get(name.topic()).id())))
-                .isPresent());
-        return missing;
     }
 
     private Set<LogName> hosted(ClusterImage image) {
@@ -467,6 +456,7 @@ public final class PartitionTable implements Partitions {
     public void reconcile() {
         boolean complete = directory.incomplete().isEmpty();
         Map<LocalPartition, Boolean> back = new HashMap<>();
+        Map<LocalPartition, Boolean> unaudited = new HashMap<>();
         for (LocalPartition each : tables.byName.values()) {
             PartitionLog found =
                     directory.get(new LogName(each.topic(), each.partition())).orElse(null);
@@ -476,13 +466,16 @@ public final class PartitionTable implements Partitions {
             if (returns && !image.brokers().singleNode()) {
                 // The cluster must know of the failure first, or it would trust records that recovery has removed.
                 if (each.role().image().offline().contains(node.id())) {
-                    bringTogetherSoon(each, lost);
+                    unaudited.put(each, lost);
                 }
             } else if (returns && !each.beginsAnew() && !isMirrored(each)) {
                 back.put(each, lost);
             } else if (returns || each.outOfStep(found)) {
                 bringTogetherSoon(each, lost);
             }
+        }
+        if (!unaudited.isEmpty() && auditing.compareAndSet(false, true)) {
+            returnAfterAudit(unaudited);
         }
         if (!back.isEmpty()) {
             epochs.raise(back.keySet().stream().map(PartitionTable::nextEpoch).toList())
@@ -497,6 +490,23 @@ public final class PartitionTable implements Partitions {
                         }
                     });
         }
+    }
+
+    /** A log may be missing or an older copy, which the metadata must have recorded before the replica goes online. */
+    private void returnAfterAudit(Map<LocalPartition, Boolean> missingByReplica) {
+        Set<PartitionId> missing = missingByReplica.keySet().stream()
+                .filter(missingByReplica::get)
+                .map(LocalPartition::id)
+                .collect(Collectors.toSet());
+        node.evidence().audit(missing).thenAccept(usable -> {
+            missingByReplica.forEach((replica, lost) -> {
+                Optional<Path> root = directory.rootOf(new LogName(replica.topic(), replica.partition()));
+                if (root.map(usable::contains).orElse(lost)) {
+                    bringTogetherSoon(replica, lost);
+                }
+            });
+            auditing.set(false);
+        });
     }
 
     private void bringTogetherSoon(LocalPartition partition, boolean lost) {
@@ -518,7 +528,6 @@ public final class PartitionTable implements Partitions {
         if (found == null && lost) {
             try {
                 found = directory.create(name, toJava(partition.topicId()), options);
-                partition.role().damaged(Failure.LOST);
                 LOG.warn("{} begins anew: its log is in none of the data directories", partition);
             } catch (StorageFault e) {
                 LOG.warn("{} stays offline: {}", partition, e.getMessage());

@@ -7,7 +7,9 @@ import io.kagami.broker.core.replication.Truncations;
 import io.kagami.log.LogView;
 import io.kagami.log.PartitionLog;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /**
  * One replica's progress with the truncation that the metadata has for it. Nothing is stored here: the log does not grow until the metadata
@@ -15,14 +17,19 @@ import java.util.concurrent.CompletionStage;
  */
 final class PendingTruncation {
     private final int self;
+    private final DirectoryEvidence evidence;
     private final Runnable onDurable;
     private long appliedIndex = -1;
     private volatile long durableIndex = -1;
     /** Completes when all truncations so far are on disk; null before the first. */
     private CompletionStage<Void> flushing;
 
-    PendingTruncation(int self, Runnable onDurable) {
-        this.self = self;
+    /** A truncation before the log went offline may have taken effect without a stamp. */
+    private boolean stampOwed;
+
+    PendingTruncation(LocalNode node, Runnable onDurable) {
+        this.self = node.id();
+        this.evidence = node.evidence();
         this.onDurable = onDurable;
     }
 
@@ -44,10 +51,18 @@ final class PendingTruncation {
         return Optional.ofNullable(mirroring.pending().get(self)).filter(pending -> pending.index() != appliedIndex);
     }
 
+    /** Completes when a truncation is flushed, and no copy of the log directory from before it counts as current. */
+    CompletionStage<Void> durable(CompletionStage<Void> flushed) {
+        return flushed.thenCompose(nothing -> evidence.restamp());
+    }
+
     /** A failed flush takes the log offline, and the truncation is repeated when it is {@link #reopened}. */
-    void applied(Pending pending, CompletionStage<Void> flushed) {
+    void applied(Pending pending, boolean changed, Supplier<CompletionStage<Void>> flush) {
         appliedIndex = pending.index();
-        flushing = flushing == null ? flushed : flushing.thenCompose(earlier -> flushed);
+        CompletionStage<Void> durable =
+                changed || stampOwed ? durable(flush.get()) : CompletableFuture.completedFuture(null);
+        stampOwed = false;
+        flushing = flushing == null ? durable : flushing.thenCompose(earlier -> durable);
         flushing.thenRun(() -> {
             durableIndex = pending.index();
             onDurable.run();
@@ -59,6 +74,7 @@ final class PendingTruncation {
         appliedIndex = -1;
         durableIndex = -1;
         flushing = null;
+        stampOwed = true;
     }
 
     /** Any thread. */

@@ -81,9 +81,9 @@ public final class ReplicaRole {
                 : known.within(view.startOffset(), view.endOffset(), view.lastStableOffset());
     }
 
-    /** Whether the log may grow; see {@link io.kagami.broker.core.cluster.Mirroring}. */
+    /** Whether the log may grow; see {@link PartitionImage#settled}. */
     boolean settled() {
-        return image.mirroring().settled(node.id());
+        return image.settled(node.id());
     }
 
     /** See {@link ReplicaState#apart}. */

@@ -1,8 +1,5 @@
 package io.kagami.broker.cluster;
 
-import java.util.Optional;
-import io.kagami.broker.core.replication.DirectoryStamp;
-import io.kagami.broker.core.cluster.ReplicationChange.DirectoriesStamped;
 import io.kagami.broker.cluster.ReplicationAuditor.Occurrence;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
@@ -13,13 +10,13 @@ import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
-import io.kagami.broker.core.cluster.ReplicationChange.Failure;
+import io.kagami.broker.core.cluster.ReplicationChange.DirectoriesStamped;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
-import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.replication.BrokerReports;
 import io.kagami.broker.core.replication.BrokerSessions;
+import io.kagami.broker.core.replication.DirectoryStamp;
 import io.kagami.raft.FileRaftStore;
 import io.kagami.raft.Node;
 import io.kagami.raft.Quorum;
@@ -32,6 +29,7 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -148,9 +146,9 @@ final class SimBroker {
 
     /** As {@code DirectoryAudit}: the losses are recorded first, then the directory is stamped, and then its logs are used. */
     private void audit(ClusterImage image) {
-        boolean current = DirectoryStamp.isCurrent(
-                        storage.stamp, image.brokers().node(id).orElseThrow())
-                || world.planted == SimCluster.Fault.OLDER_COPY_COUNTS_AS_CURRENT;
+        boolean current =
+                DirectoryStamp.isCurrent(storage.stamp, image.brokers().node(id).orElseThrow())
+                        || world.planted == SimCluster.Fault.OLDER_COPY_COUNTS_AS_CURRENT;
         List<PartitionId> lost = SimCluster.PARTITIONS.stream()
                 .filter(partition -> !current || !storage.logs.containsKey(partition))
                 .toList();
@@ -172,7 +170,10 @@ final class SimBroker {
     }
 
     private void commit(ClusterRecord record, Runnable then) {
-        proposeUnreliably(record, image -> later(image == null ? SimCluster.TICK_MS : 0, image == null ? () -> commit(record, then) : then));
+        proposeUnreliably(
+                record,
+                image -> later(
+                        image == null ? SimCluster.TICK_MS : 0, image == null ? () -> commit(record, then) : then));
     }
 
     /** The consumer gets null if the record was refused or its outcome is unknown. */
@@ -301,7 +302,7 @@ final class SimBroker {
                         replicas.values().stream().map(SimReplica::describe).toList())
                 .ifPresent(change -> {
                     reporting = true;
-proposeUnreliably(change, image -> reporting = false);
+                    proposeUnreliably(change, image -> reporting = false);
                 });
     }
 

@@ -1,6 +1,5 @@
 package io.kagami.broker.cluster;
 
-import io.kagami.broker.core.replication.DirectoryStamp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.cluster.ReplicationAuditor.Occurrence;
@@ -15,6 +14,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
 import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
 import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
 import io.kagami.broker.core.cluster.ReplicationChange.Reassignment;
+import io.kagami.broker.core.replication.DirectoryStamp;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

@@ -6,7 +6,6 @@ import io.kagami.broker.cluster.SimLog.Kind;
 import io.kagami.broker.core.cluster.Mirroring.Pending;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.ReplicationChange.Failure;
 import io.kagami.broker.core.cluster.ReplicationChange.TruncationPoint;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.cluster.Truncation;
@@ -258,7 +257,8 @@ final class SimReplica {
 
     void audit() {
         // An offline log is truncated only when it returns, and a lost one serves nobody.
-        if (!image.lost().contains(broker.id) && (!offline || !image.mirroring().pending().containsKey(broker.id))) {
+        if (!image.lost().contains(broker.id)
+                && (!offline || !image.mirroring().pending().containsKey(broker.id))) {
             world.auditor.check(broker.id, this);
         }
     }

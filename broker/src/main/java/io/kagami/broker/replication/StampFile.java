@@ -1,0 +1,96 @@
+package io.kagami.broker.replication;
+
+import io.kagami.broker.core.replication.DirectoryStamp;
+import io.kagami.log.LogDirectories;
+import io.kagami.log.disk.Checkpoint;
+import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.FileDisk;
+import io.kagami.log.disk.FileReason;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.Uuid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The file in each log directory that names its node and holds its {@link DirectoryStamp}. It blocks on the disk. */
+public final class StampFile {
+    public static final String NAME = "kagami.stamp";
+
+    private static final Logger LOG = LoggerFactory.getLogger(StampFile.class);
+    private static final Pattern CONTENT = Pattern.compile(
+            "version=1\ncluster.id=([\\w-]{1,64})\nnode.id=(\\d{1,10})\ndirectory.id=([\\w-]{22})\nstamp=(\\d{1,18})\n");
+
+    private final Disk disk = new FileDisk();
+    private final String clusterId;
+    private final int nodeId;
+
+    public StampFile(String clusterId, int nodeId) {
+        this.clusterId = clusterId;
+        this.nodeId = nodeId;
+    }
+
+    /**
+     * A node that started with another node's logs would delete those that it does not host, and they may be the only copies.
+     *
+     * @throws IOException if one of the directories has logs of another node
+     */
+    public void refuseForeign(List<Path> directories) throws IOException {
+        for (Path directory : directories) {
+            Optional<String> refusal = foreignOwner(directory);
+            if (refusal.isPresent() && LogDirectories.holdsLogs(directory)) {
+                throw new IOException(
+                        "The log directory " + directory + " belongs to " + refusal.get()
+                                + ", not to node " + nodeId + " of cluster " + clusterId
+                                + ". Mount this node's own directories, or correct log.dirs. If its logs are not needed, empty it.");
+            }
+        }
+    }
+
+    private Optional<String> foreignOwner(Path directory) {
+        try {
+            return parse(directory)
+                    .filter(content -> !isOwn(content))
+                    .map(content -> "node " + content.group(2) + " of cluster " + content.group(1));
+        } catch (IOException e) {
+            // Opening the directory takes only its own logs offline.
+            LOG.warn("The owner of {} cannot be read: {}", directory, FileReason.of(e));
+            return Optional.empty();
+        }
+    }
+
+    /** Empty if the file is missing, corrupt or another node's. */
+    Optional<DirectoryStamp> read(Path directory) throws IOException {
+        return parse(directory)
+                .filter(this::isOwn)
+                .map(content ->
+                        new DirectoryStamp(Uuid.fromString(content.group(3)), Long.parseLong(content.group(4))));
+    }
+
+    /** Whether the directory now has another node's logs. */
+    boolean isForeign(Path directory) {
+        return foreignOwner(directory).isPresent() && LogDirectories.holdsLogs(directory);
+    }
+
+    /** Atomic and durable. */
+    void write(Path directory, DirectoryStamp stamp) throws IOException {
+        Checkpoint.writeText(
+                disk,
+                directory.resolve(NAME),
+                "version=1\ncluster.id=" + clusterId + "\nnode.id=" + nodeId + "\ndirectory.id=" + stamp.directoryId()
+                        + "\nstamp=" + stamp.value() + "\n");
+    }
+
+    private Optional<Matcher> parse(Path directory) throws IOException {
+        return Checkpoint.readText(disk, directory.resolve(NAME))
+                .map(CONTENT::matcher)
+                .filter(Matcher::matches);
+    }
+
+    private boolean isOwn(Matcher content) {
+        return content.group(1).equals(clusterId) && content.group(2).equals(Integer.toString(nodeId));
+    }
+}
