@@ -124,6 +124,24 @@ groups:
           summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has {{ $value | humanizePercentage }} free."
           remedy: "Add disk space, move replicas to another log directory, or delete salvage files that you no longer need."
 
+      - alert: KagamiDiskNearFloor
+        expr: kagami_log_directory_free_bytes < 2 * kagami_log_directory_floor_bytes
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has {{ $value | humanize1024 }}B free, and will soon stop taking records."
+          remedy: "Add disk space, move replicas, or shorten the retention."
+
+      - alert: KagamiDiskFull
+        expr: kagami_log_directory_full > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has reached its floor and takes no records."
+          remedy: "Add disk space, or delete records with kafka-delete-records.sh. Writes and mirroring then resume automatically."
+
       - alert: KagamiListenerCertificateExpiring
         expr: kagami_listener_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 5m

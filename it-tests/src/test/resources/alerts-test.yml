@@ -22,6 +22,8 @@ tests:
       - {series: 'kagami_log_directory_troubled{job="kagami"}', values: 0 0 1x20}
       - {series: 'kagami_log_directory_free_bytes{job="kagami"}', values: 11 11 9x20}
       - {series: 'kagami_log_directory_capacity_bytes{job="kagami"}', values: 100x22}
+      - {series: 'kagami_log_directory_floor_bytes{job="kagami"}', values: 5x22}
+      - {series: 'kagami_log_directory_full{job="kagami"}', values: 0 0 0 1x19}
       - {series: 'kagami_listener_certificate_expiry_timestamp_seconds{job="kagami"}', values: 1209700x22}
       - {series: 'kagami_mirror_certificate_expiry_timestamp_seconds{job="kagami", mirror="m"}', values: 1209700x22}
     promql_expr_test:
@@ -41,10 +43,12 @@ tests:
           - {labels: '{alertname="KagamiPartitionsOffline"}', value: 1}
           - {labels: '{alertname="KagamiUnderMinIsr"}', value: 1}
           - {labels: '{alertname="KagamiLogDirectoryFailed"}', value: 1}
+          - {labels: '{alertname="KagamiDiskNearFloor"}', value: 1}
       - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
         eval_time: 4m
         exp_samples:
           - {labels: '{alertname="KagamiMirrorPartitionFailed"}', value: 1}
+          - {labels: '{alertname="KagamiDiskFull"}', value: 1}
       - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
         eval_time: 7m
         exp_samples:

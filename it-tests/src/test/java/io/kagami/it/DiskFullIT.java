@@ -29,6 +29,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @FullTier
 class DiskFullIT {
     private static final int VALUE_BYTES = 60_000;
+    private static final long FLOOR_BYTES = 10 << 20;
     private static final Duration BACK = Duration.ofSeconds(30);
 
     @Test
@@ -55,7 +56,7 @@ class DiskFullIT {
 
     private static void run(SourceKafka source, Path small, Path large) throws Exception {
         Fill.create(source.bootstrap(), "in", 2, Map.of());
-        Map<String, String> config = Map.of("log.dirs", small + "," + large, "log.segment.bytes", "4194304");
+        Map<String, String> config = Map.of("log.dirs", small + "," + large);
         try (KagamiProcess kagami = KagamiProcess.start("disk-full-broker", config);
                 KafkaProducer<byte[], byte[]> producer = producer(kagami.bootstrap());
                 KafkaProducer<byte[], byte[]> upstream = Fill.producer(source.bootstrap(), Map.of())) {
@@ -77,15 +78,24 @@ class DiskFullIT {
             assertThat(Fill.get(producer.send(record(1 - full, 1))).offset()).isZero();
             assertThat(read(kagami.bootstrap(), full, acknowledged.size())).isEqualTo(new TreeMap<>(acknowledged));
             assertThat(kagami.http("/metrics").body())
-                    .contains("kagami_log_directory_logs_offline{directory=\"" + large + "\"} 0")
-                    .contains("kagami_log_directory_logs_offline{directory=\"" + small + "\"} 1");
-            assertThat(kagami.http("/health/ready").body())
-                    .contains("data directory " + small, "1 of its ")
-                    .doesNotContain(large.toString());
-            mirror(upstream, 60);
+                    .contains("kagami_log_directory_full{directory=\"" + large + "\"} 0")
+                    .contains("kagami_log_directory_full{directory=\"" + small + "\"} 1")
+                    .contains("kagami_log_directory_logs_offline{directory=\"" + small + "\"} 0");
+            assertThat(small.toFile().getUsableSpace()).isGreaterThan(FLOOR_BYTES - (1 << 20));
             Eventually.succeeds(
-                    Duration.ofSeconds(60),
-                    () -> assertThat(kagami.states("m")).containsValue("FAILED").containsValue("MIRRORING"));
+                    BACK, () -> assertThat(kagami.http("/health/ready").body())
+                            .contains(small.toString())
+                            .doesNotContain(large.toString()));
+            mirror(upstream, 60);
+
+            // Another program takes the rest of the disk while the broker is down.
+            kagami.kill9();
+            Cli.run("dd", List.of("if=/dev/zero", "of=" + small.resolve("other"), "bs=4096"));
+            assertThat(small.toFile().getUsableSpace()).isZero();
+            kagami.start();
+            assertThat(read(kagami.bootstrap(), full, acknowledged.size())).isEqualTo(new TreeMap<>(acknowledged));
+            Eventually.succeeds(
+                    BACK, () -> assertThat(kagami.states("m").values()).containsExactly("MIRRORING", "MIRRORING"));
 
             Cli.run("mount", List.of("-o", "remount,size=96m", small.toString()))
                     .ok();

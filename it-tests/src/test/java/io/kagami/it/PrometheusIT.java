@@ -138,7 +138,7 @@ class PrometheusIT {
     private void awaitNoAlerts() {
         File disk = cluster.node(1).data().toFile();
         boolean diskLow = disk.getUsableSpace() < disk.getTotalSpace() / 9;
-        String query = diskLow ? "ALERTS{alertname!=\"KagamiDiskSpaceLow\"}" : "ALERTS";
+        String query = diskLow ? "ALERTS{alertname!~\"KagamiDisk(SpaceLow|NearFloor)\"}" : "ALERTS";
         Eventually.succeeds(SOON, () -> assertThat(prometheus.query(query))
                 .as("%s %s", prometheus.alerts("pending"), prometheus.alerts("firing"))
                 .isEmpty());
@@ -149,8 +149,9 @@ class PrometheusIT {
     void noAlertFiresOnAHealthyCluster() throws Exception {
         awaitValues("sum(sum_over_time(up[10m]) >= bool 8)", 3.0);
         awaitNoAlerts();
-        assertThat(prometheus.query(
-                        "count_over_time(ALERTS{alertstate=\"firing\", alertname!=\"KagamiDiskSpaceLow\"}[10m])"))
+        assertThat(
+                        prometheus.query(
+                                "count_over_time(ALERTS{alertstate=\"firing\", alertname!~\"KagamiDisk(SpaceLow|NearFloor)\"}[10m])"))
                 .isEmpty();
     }
 

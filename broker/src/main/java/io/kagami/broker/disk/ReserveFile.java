@@ -2,7 +2,10 @@ package io.kagami.broker.disk;
 
 import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.DiskSpace.Measurement;
+import io.kagami.log.disk.SpaceFloor.Writer;
+import io.kagami.log.segment.FileNames;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,11 +35,27 @@ public final class ReserveFile {
                         Stream.of(metadataDir.resolve(METADATA_RESERVE)))
                 .filter(file -> isUsedUp(Measurement.of(file.getParent())))
                 .forEach(ReserveFile::release);
+        logDirs.stream().filter(each -> isUsedUp(Measurement.of(each))).forEach(ReserveFile::removeDeletedSegments);
         if (isUsedUp(Measurement.of(metadataDir))) {
             LOG.error(
                     "No space left in {}, and no reserve. If the start fails, enlarge the disk or move a few MiB off it;"
                             + " the node then starts, and kafka-delete-records.sh can free more",
                     metadataDir);
+        }
+    }
+
+    /** Log recovery would remove them too, but only after the metadata log has been written. */
+    private static void removeDeletedSegments(Path logDir) {
+        try (Stream<Path> files = Files.find(
+                logDir,
+                2,
+                (file, attributes) ->
+                        attributes.isRegularFile() && file.toString().endsWith(FileNames.DELETED))) {
+            for (Path file : files.toList()) {
+                Files.deleteIfExists(file);
+            }
+        } catch (IOException | UncheckedIOException e) {
+            LOG.warn("Cannot remove the deleted segments in {}: {}", logDir, e.toString());
         }
     }
 
@@ -50,7 +69,7 @@ public final class ReserveFile {
         long bytes = Math.min(BYTES_MAX, usage.floorBytes() / 4);
         if (usage.floorBytes() > 0 && usage.freeBytes() < RELEASE_BELOW_BYTES) {
             release(file);
-        } else if (usage.freeBytes() > 2 * usage.floorBytes() + RELEASE_BELOW_BYTES
+        } else if (usage.freeBytes() - bytes > Writer.REWRITE.limitBytes(usage.floorBytes()) + RELEASE_BELOW_BYTES
                 && file.toFile().length() < bytes) {
             create(file, (int) bytes);
         }

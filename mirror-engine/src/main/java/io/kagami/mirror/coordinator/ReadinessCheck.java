@@ -160,7 +160,9 @@ final class ReadinessCheck {
                         mirror.executor().nowMs(),
                         2L * mirror.config().fetch().waitMs() + POLL_MARGIN_MS);
                 lagsMs.accept(lagMs);
-                if (part.reportedPhase() != Phase.MIRRORING || part.log().isEmpty()) {
+                if (part.reportedPhase() != Phase.MIRRORING
+                        || part.log().isEmpty()
+                        || (lag < 0 && mirror.local().lacksSpace(id))) {
                     String state = part.stateName()
                             + (part.details().isEmpty() ? "" : " (" + String.join("; ", part.details()) + ")");
                     states.computeIfAbsent(state, key -> new ArrayList<>()).add(id.toString());

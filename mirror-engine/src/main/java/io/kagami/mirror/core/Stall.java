@@ -6,7 +6,7 @@ import java.util.Locale;
 public enum Stall {
     FAILED("the partition has failed; see --describe --failed"),
     LOG_OFFLINE("the destination log is offline; see the server log"),
-    LOG_BLOCKED("writes to the destination log directory do not complete; check its disk"),
+    LOG_BLOCKED("writes to the destination log directory do not complete; check whether its disk is full or hangs"),
     SOURCE_UNREACHABLE("the source leader does not respond"),
     ALIGNMENT("the log is not aligned with the source yet"),
     PRIORITY("the partition is waiting for priority.topics to catch up"),
