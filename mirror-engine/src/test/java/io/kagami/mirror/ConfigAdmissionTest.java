@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.security.SecurityFault;
 import io.kagami.protocol.security.SecurityPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,6 +69,15 @@ class ConfigAdmissionTest {
                                 SCRAM),
                         false)
                 .changes();
+    }
+
+    @Test
+    void aStoredSecretThatAClientPresentsInAPlanIsNotDecrypted() {
+        Map<String, String> copied = MirrorConfig.read(stored).security();
+
+        assertThat(credentials.security("m", copied).prepare().usesTls()).isTrue();
+        // As given, the ciphertext is no JAAS configuration.
+        assertThatThrownBy(credentials.securityAsGiven(copied)::prepare).isInstanceOf(SecurityFault.class);
     }
 
     private ConfigAdmission.Admitted alter(Map<String, String> changes) {

@@ -63,6 +63,11 @@ public final class MirrorCredentials {
                 : ClientSecurity.deferred(() -> decrypt(mirror, stored), policy);
     }
 
+    /** As {@link #security}, for a client's configuration that was never stored. Nothing in it is decrypted, whatever it looks like. */
+    public ClientSecurity securityAsGiven(Map<String, String> configs) {
+        return configs.isEmpty() ? ClientSecurity.PLAINTEXT : ClientSecurity.deferred(() -> configs, policy);
+    }
+
     /** Throws if the configuration has secrets and this node may not create the missing key for them. Creates nothing. */
     public void requireKeyFor(Map<String, String> configs) {
         if (configs.entrySet().stream().anyMatch(config -> needsEncryption(config.getKey(), config.getValue()))) {

@@ -47,7 +47,7 @@ public final class Inspections {
         }
         MirrorLoop loop = mirrors.loop("plan-" + mirror);
         MirrorContext context = mirrors.context(mirror, config, loop, new SimpleMeterRegistry());
-        ClusterClient client = mirrors.client(mirror, config);
+        ClusterClient client = mirrors.planClient(mirror, config);
         CompletableFuture<PlanClusterMirrorResponse> response = new CompletableFuture<>();
         context.onLoop(
                 client.metadata(List.of()),

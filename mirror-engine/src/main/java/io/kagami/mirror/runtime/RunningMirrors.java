@@ -31,6 +31,7 @@ import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.NettyClusterClient;
+import io.kagami.protocol.security.ClientSecurity;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import java.time.Duration;
@@ -193,7 +194,16 @@ public final class RunningMirrors implements MirrorEngine {
         return config;
     }
 
-    ClusterClient client(String mirror, MirrorConfig config) {
+    private ClusterClient client(String mirror, MirrorConfig stored) {
+        return client(mirror, stored, credentials.security(mirror, stored.security()));
+    }
+
+    /** For a mirror that does not exist, whose configuration is in clear text. */
+    ClusterClient planClient(String mirror, MirrorConfig requested) {
+        return client(mirror, requested, credentials.securityAsGiven(requested.security()));
+    }
+
+    private ClusterClient client(String mirror, MirrorConfig config, ClientSecurity security) {
         if (!config.problems().isEmpty()) {
             return new DisabledClient(
                     "invalid stored " + MirrorConfig.invalid(config.problems()).getMessage()
@@ -209,7 +219,7 @@ public final class RunningMirrors implements MirrorEngine {
                 frameBytesMax,
                 Duration.ofMillis(config.idleMs()),
                 options.sourceHosts(),
-                credentials.security(mirror, config.security()),
+                security,
                 Duration.ofMillis(config.fetchTimeoutMs())));
     }
 
