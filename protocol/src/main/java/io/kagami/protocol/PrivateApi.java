@@ -25,7 +25,7 @@ public enum PrivateApi {
     NODE_MESSAGES(10015),
     /** Between brokers, on the inter-broker listener only. It has the body of NodeMessages. */
     NODE_CALLS(10016),
-    /** From clients, as the next three. None of them changes a mirror. */
+    /** From clients, as the next three. None of them changes a mirror, except that VerifyMirrorTopics runs a round of each sync. */
     PLAN_CLUSTER_MIRROR(10017),
     CHECK_CLUSTER_MIRROR(10018),
     VERIFY_MIRROR_TOPICS(10019),

@@ -37,7 +37,10 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 
-/** PlanClusterMirror, CheckClusterMirror, VerifyMirrorTopics and VerifyMirrorRecords, version 0. None of them changes a mirror. */
+/**
+ * PlanClusterMirror, CheckClusterMirror, VerifyMirrorTopics and VerifyMirrorRecords, version 0. VerifyMirrorTopics runs a round of each sync,
+ * which can change group offsets, topic configs and ACLs on the destination. The others change nothing.
+ */
 public final class InspectionHandler {
     private final Cluster cluster;
     private final Inspections inspections;
