@@ -38,10 +38,6 @@ public record Screen(
         return new Screen(out, err, false, 80, true, false);
     }
 
-    public int columns() {
-        return size.get().columns();
-    }
-
     /** Text in bold where colours are allowed. */
     public String bold(String text) {
         return colour ? "\u001b[1m" + text + "\u001b[0m" : text;
