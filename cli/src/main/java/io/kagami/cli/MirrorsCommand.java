@@ -332,9 +332,9 @@ final class MirrorsCommand implements Callable<Integer> {
                 changesTopics || inspects || action.describe || action.receipt || exclude.isEmpty(),
                 "--exclude requires --topics");
         boolean begins = action.start || action.recover || action.plan;
-        require(begins || !truncateLocal, "--truncate-local requires --start or --recover");
-        require(begins || !fromScratch, "--from-scratch requires --start or --recover");
-        require(begins || !recopy, "--recopy requires --start or --recover");
+        require(begins || !truncateLocal, "--truncate-local requires --start, --recover or --plan");
+        require(begins || !fromScratch, "--from-scratch requires --start, --recover or --plan");
+        require(begins || !recopy, "--recopy requires --start, --recover or --plan");
         require(action.recover || !acceptConfig, "--accept-config requires --recover");
         require(action.stop || !drain, "--drain requires --stop");
         require(drain || timeout == null, "--timeout requires --stop --drain");
