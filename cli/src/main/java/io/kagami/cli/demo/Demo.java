@@ -8,9 +8,11 @@ import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
+import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterMetadata;
@@ -28,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 
 /**
  * The demo from start to end: a source, Kagami, a mirror between them, and the proof that both hold the same. Blocks; for one thread, but
@@ -100,8 +103,9 @@ public final class Demo implements AutoCloseable {
                         + " has no topics to mirror yet; new topics are mirrored automatically.");
             }
             startKagami();
+            Map<TopicPartition, Long> sourceEnds = endOffsets(source, topics);
             mirror(source, topics);
-            boolean identical = topics.isEmpty() || verify();
+            boolean identical = topics.isEmpty() || verify(sourceEnds);
             steps.print("");
             steps.print(
                     identical
@@ -209,7 +213,7 @@ public final class Demo implements AutoCloseable {
     }
 
     /** Runs {@code kagami mirrors --verify}. The demo's broker has no authorizer, so only the records decide. */
-    private boolean verify() {
+    private boolean verify(Map<TopicPartition, Long> sourceEnds) {
         steps.begin("Comparing every record batch with the source");
         VerifyReport report;
         try (Wire wire = connect(kagami.bootstrap())) {
@@ -221,10 +225,36 @@ public final class Demo implements AutoCloseable {
         }
         steps.done("Compared source and destination byte for byte");
         steps.print("");
-        List<MirrorFinding> problems =
-                report.findings().stream().filter(this::concernsTheCopy).toList();
+        List<String> topics = sourceEnds.keySet().stream()
+                .map(TopicPartition::topic)
+                .distinct()
+                .toList();
+        List<MirrorFinding> problems = Stream.concat(
+                        report.findings().stream().filter(this::concernsTheCopy),
+                        behind(sourceEnds, endOffsets(kagami.bootstrap(), topics)).stream())
+                .toList();
         print(report.table(), problems);
         return problems.isEmpty();
+    }
+
+    private Map<TopicPartition, Long> endOffsets(String cluster, List<String> topics) {
+        try (Wire wire = connect(cluster)) {
+            return topics.isEmpty() ? Map.of() : new Offsets(wire).ends(wire.metadata(topics));
+        }
+    }
+
+    /** A source may be written to during the demo, but the destination must have what it had before the mirror started. */
+    static List<MirrorFinding> behind(Map<TopicPartition, Long> sourceEnds, Map<TopicPartition, Long> ends) {
+        return sourceEnds.entrySet().stream()
+                .filter(source -> ends.getOrDefault(source.getKey(), 0L) < source.getValue())
+                .sorted(Comparator.comparing(source -> source.getKey().toString()))
+                .map(source -> new MirrorFinding(
+                        Severity.ERROR,
+                        "LAG",
+                        source.getKey().topic(),
+                        "partition " + source.getKey().partition() + " has not reached offset " + source.getValue()
+                                + ", where the source ended before the mirror started"))
+                .toList();
     }
 
     /** Only a user's source may have received records since the mirror caught up. */
