@@ -11,12 +11,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -117,6 +120,34 @@ class InspectionIT {
                 .contains(
                         "partition 1 on broker 1 first differs at offset " + missing + ": the replica lacks",
                         "1 difference found."));
+    }
+
+    @Test
+    void verifyFindsAKeyThatTheSourceHasDeleted() throws IOException {
+        String topic = "undeleted";
+        Fill.create(source, topic, 1, Map.of("cleanup.policy", "compact", "min.cleanable.dirty.ratio", "0.01"));
+        try (KafkaProducer<byte[], byte[]> producer = Fill.producer(source, Map.of());
+                Admin admin = Fill.admin(source)) {
+            Fill.get(producer.send(new ProducerRecord<>(topic, Fill.bytes("deleted"), new byte[1])));
+            Fill.get(producer.send(new ProducerRecord<>(topic, Fill.bytes("deleted"), null)));
+            Fill.get(producer.send(new ProducerRecord<>(topic, Fill.bytes("kept"), new byte[1])));
+            kagami.createMirror(topic, source, "topic.properties.exclude=segment.ms");
+            kagami.startTopics(topic, topic);
+            Eventually.mirrored(SOON, source, kagami.bootstrap(), List.of(topic));
+            kagami.sigterm();
+            SegmentDamage.removeBatch(kagami, topic + "-0", 1);
+            kagami.start();
+
+            AlterConfigOp roll = new AlterConfigOp(new ConfigEntry("segment.ms", "300"), AlterConfigOp.OpType.SET);
+            Fill.get(admin.incrementalAlterConfigs(
+                            Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(roll)))
+                    .all());
+            Eventually.succeeds(SOON, () -> {
+                Fill.get(producer.send(new ProducerRecord<>(topic, Fill.bytes("kept"), new byte[1])));
+                assertThat(fails("--verify --mirror " + topic))
+                        .contains("first differs at offset 0: ", "1 difference found.");
+            });
+        }
     }
 
     @Test
