@@ -99,6 +99,11 @@ final class ControllerLink implements QuorumLink {
         }
     }
 
+    @Override
+    public void onReplacingVoter() {
+        report("replacing the voter of this node's former metadata directory");
+    }
+
     private void report(String status) {
         onStatus.accept(status);
         if (System.nanoTime() - warningDueNanos >= 0) {

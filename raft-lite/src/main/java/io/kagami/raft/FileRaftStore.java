@@ -4,6 +4,7 @@ import io.kagami.raft.core.Entry;
 import io.kagami.raft.core.HardState;
 import io.kagami.raft.core.Membership;
 import io.kagami.raft.core.MembershipChange;
+import io.kagami.raft.core.Progress;
 import io.kagami.raft.core.Proposal;
 import io.kagami.raft.core.Snapshot;
 import io.kagami.raft.disk.Disk;
@@ -18,7 +19,7 @@ import java.util.Optional;
 
 /**
  * The store in one directory: {@code state.raft} and {@code group.raft} ({@link StateFile}), {@code log-*.raft} ({@link Frames}), {@code snapshot-*.raft}
- * ({@link SnapshotFiles}). Every small file is replaced atomically: written aside, forced, renamed, directory forced.
+ * ({@link SnapshotFiles}), {@code peers*.raft} ({@link ProgressFiles}). Every small file is replaced atomically: written aside, forced, renamed, directory forced.
  */
 public final class FileRaftStore implements RaftStore {
     /** A log file is rolled beyond this; recovery reads one file at a time into memory. */
@@ -28,6 +29,7 @@ public final class FileRaftStore implements RaftStore {
     private final StateFile state;
     private final LogFiles log;
     private final SnapshotFiles snapshots;
+    private final ProgressFiles peers;
     private boolean broken;
 
     /** Takes over the disk and closes it. */
@@ -40,6 +42,7 @@ public final class FileRaftStore implements RaftStore {
         this.state = new StateFile(disk);
         this.log = new LogFiles(disk, logFileBytes);
         this.snapshots = new SnapshotFiles(disk);
+        this.peers = new ProgressFiles(disk);
     }
 
     /** Opens or creates the store of a directory and locks it. */
@@ -120,8 +123,8 @@ public final class FileRaftStore implements RaftStore {
             List<Entry> entries = log.load(snapshot.map(Snapshot::index).orElse(0L));
             if (hardState.isEmpty() && (snapshot.isPresent() || !entries.isEmpty())) {
                 throw new StoreFault(disk.describe(StateFile.NAME)
-                        + " is missing although there are a log or snapshots. Without it a vote could be given twice:"
-                        + " restore the file from a backup.");
+                        + " is missing although there are a log or snapshots. Without it a vote could be given twice. "
+                        + StoreFault.REMEDY);
             }
             return new Stored(hardState.orElse(HardState.INITIAL), snapshot, entries);
         });
@@ -173,6 +176,19 @@ public final class FileRaftStore implements RaftStore {
             snapshots.save(snapshot);
             log.rollNext();
             log.dropUpTo(snapshots.coveredTwice());
+            return null;
+        });
+    }
+
+    @Override
+    public List<Progress> loadPeers() {
+        return attempt("read the progress of the other voters", peers::read);
+    }
+
+    @Override
+    public void savePeers(List<Progress> progress, boolean flush) {
+        attempt("write the progress of the other voters", () -> {
+            peers.write(progress, flush);
             return null;
         });
     }

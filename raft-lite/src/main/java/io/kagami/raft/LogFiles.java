@@ -43,7 +43,7 @@ final class LogFiles {
         if (first == null && !files.isEmpty()) {
             throw new StoreFault(disk.describe(files.firstEntry().getValue()) + " begins at index " + files.firstKey()
                     + ", but the newest readable snapshot ends at " + snapshotIndex
-                    + ". Entries in between are missing: restore the directory from a backup.");
+                    + ". Entries in between are missing. " + StoreFault.REMEDY);
         }
         if (first != null) {
             for (long at : List.copyOf(files.tailMap(first, true).keySet())) {
@@ -210,13 +210,13 @@ final class LogFiles {
         if (inHeader == null || inHeader != firstIndex) {
             throw new StoreFault(disk.describe(name)
                     + " is damaged at position 0: its header is not that of a log file that begins at index "
-                    + firstIndex + ". Restore the file from a backup.");
+                    + firstIndex + ". " + StoreFault.REMEDY);
         }
         long expected = firstIndex;
         boolean coveredBySnapshot = entries.isEmpty() && firstIndex <= snapshotIndex + 1;
         if (firstIndex != lastIndex + 1 && !coveredBySnapshot) {
             throw new StoreFault(disk.describe(name) + " begins at index " + firstIndex
-                    + ", the file before it ends at " + lastIndex + ". Restore the missing file from a backup.");
+                    + ", the file before it ends at " + lastIndex + ". " + StoreFault.REMEDY);
         }
         int at = Frames.FILE_HEADER_BYTES;
         while (at < bytes.length) {
@@ -226,9 +226,8 @@ final class LogFiles {
             }
             for (Entry entry : frame.entries()) {
                 if (entry.index() != expected) {
-                    throw new StoreFault(
-                            disk.describe(name) + " is damaged at position " + at + ": entry " + entry.index()
-                                    + " stands where entry " + expected + " belongs. Restore the file from a backup.");
+                    throw new StoreFault(disk.describe(name) + " is damaged at position " + at + ": entry "
+                            + entry.index() + " stands where entry " + expected + " belongs. " + StoreFault.REMEDY);
                 }
                 expected++;
                 if (entry.index() > snapshotIndex) {
@@ -261,7 +260,7 @@ final class LogFiles {
                 + (intact >= 0
                         ? "; intact entries follow at position " + intact + ", so this is no torn tail"
                         : "; newer log files follow, so this is no torn tail")
-                + ". Acknowledged entries would be lost: restore the file from a backup.");
+                + ". Acknowledged entries would be lost. " + StoreFault.REMEDY);
     }
 
     private static long indexIn(String name) {

@@ -9,6 +9,7 @@ import java.util.List;
  * @param leaderAddress empty if unknown
  * @param leading whether this node is the leader and has applied the first entry of its term
  * @param voter whether this node is a voter
+ * @param learners the nodes that become voters once they have caught up
  * @param problem empty if a leader is known; otherwise why there is no quorum or founding is refused, with the remedy
  */
 public record Quorum(
@@ -19,6 +20,7 @@ public record Quorum(
         boolean voter,
         long commitIndex,
         List<Peer> voters,
+        List<Peer> learners,
         List<Peer> observers,
         String problem) {
 
@@ -28,10 +30,28 @@ public record Quorum(
      * @param matchIndex the last index that the node is known to have; -1 if unknown
      * @param silentMs time since its last message; -1 if unknown
      */
-    public record Peer(Node node, long matchIndex, long silentMs) {}
+    public record Peer(Node node, long matchIndex, long silentMs) {
+        /** A node that has been silent for this long is taken to be down. */
+        public static final long DOWN_AFTER_MS = 3000;
+    }
 
     public Quorum {
         voters = List.copyOf(voters);
+        learners = List.copyOf(learners);
         observers = List.copyOf(observers);
+    }
+
+    /** Without learners. */
+    public Quorum(
+            int leaderId,
+            String leaderAddress,
+            long term,
+            boolean leading,
+            boolean voter,
+            long commitIndex,
+            List<Peer> voters,
+            List<Peer> observers,
+            String problem) {
+        this(leaderId, leaderAddress, term, leading, voter, commitIndex, voters, List.of(), observers, problem);
     }
 }

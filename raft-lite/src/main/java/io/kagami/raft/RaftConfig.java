@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * One node's settings. Once its store belongs to a group, the founders and bootstrap addresses are only addresses to contact.
@@ -18,7 +19,23 @@ public record RaftConfig(
         List<String> bootstrapAddresses,
         String clusterId,
         boolean voterRole,
-        Limits limits) {
+        Limits limits,
+        Timeouts timeouts) {
+
+    /**
+     * How fast a leader is replaced.
+     *
+     * @param electionMs how long a candidate waits for votes after it has flushed its own; doubles with each failed election
+     * @param electionBackoffMaxMs the limit of that doubling
+     * @param fetchMs silence after which followers give up their leader, and a leader its majority; rounded up to seconds, at least 2
+     */
+    public record Timeouts(int electionMs, int electionBackoffMaxMs, int fetchMs) {
+        public static final Timeouts DEFAULT = new Timeouts(300, 2000, 2000);
+
+        public Timeouts {
+            Limits.requireWithin("electionMs", electionMs, Integer.MAX_VALUE);
+        }
+    }
 
     /**
      * Sizes of entries, queues and snapshots.
@@ -64,6 +81,17 @@ public record RaftConfig(
         bootstrapAddresses = List.copyOf(bootstrapAddresses);
     }
 
+    /** With the default timeouts. */
+    public RaftConfig(
+            Node self,
+            Map<Integer, String> founders,
+            List<String> bootstrapAddresses,
+            String clusterId,
+            boolean voterRole,
+            Limits limits) {
+        this(self, founders, bootstrapAddresses, clusterId, voterRole, limits, Timeouts.DEFAULT);
+    }
+
     /** Founds a group of one if the store is empty. */
     public static RaftConfig single(Node self) {
         return founding(self, Map.of(self.id(), self.address()));
@@ -79,15 +107,26 @@ public record RaftConfig(
         return new RaftConfig(self, Map.of(), bootstrapAddresses, null, true, Limits.DEFAULT);
     }
 
+    /** The founders become addresses through which the node joins. */
+    public RaftConfig withoutFounding() {
+        List<String> addresses = Stream.concat(bootstrapAddresses.stream(), founders.values().stream())
+                .toList();
+        return new RaftConfig(self, Map.of(), addresses, clusterId, voterRole, limits, timeouts);
+    }
+
     public RaftConfig withClusterId(String idOrNull) {
-        return new RaftConfig(self, founders, bootstrapAddresses, idOrNull, voterRole, limits);
+        return new RaftConfig(self, founders, bootstrapAddresses, idOrNull, voterRole, limits, timeouts);
     }
 
     public RaftConfig withVoterRole(boolean mayVote) {
-        return new RaftConfig(self, founders, bootstrapAddresses, clusterId, mayVote, limits);
+        return new RaftConfig(self, founders, bootstrapAddresses, clusterId, mayVote, limits, timeouts);
     }
 
     public RaftConfig withLimits(Limits newLimits) {
-        return new RaftConfig(self, founders, bootstrapAddresses, clusterId, voterRole, newLimits);
+        return new RaftConfig(self, founders, bootstrapAddresses, clusterId, voterRole, newLimits, timeouts);
+    }
+
+    public RaftConfig withTimeouts(Timeouts newTimeouts) {
+        return new RaftConfig(self, founders, bootstrapAddresses, clusterId, voterRole, limits, newTimeouts);
     }
 }

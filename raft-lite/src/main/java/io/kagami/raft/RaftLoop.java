@@ -260,7 +260,11 @@ public final class RaftLoop implements Raft {
         } catch (Throwable failure) {
             end("the metadata log failed (" + failure + ")");
             if (!started.completeExceptionally(failure)) {
-                LOG.atError().setCause(failure).log("the raft loop has failed");
+                if (failure instanceof RolledBack) {
+                    LOG.warn(failure.getMessage());
+                } else {
+                    LOG.atError().setCause(failure).log("the raft loop has failed");
+                }
                 fatal.accept(failure);
             }
         }

@@ -2,6 +2,7 @@ package io.kagami.raft;
 
 import io.kagami.raft.core.Entry;
 import io.kagami.raft.core.HardState;
+import io.kagami.raft.core.Progress;
 import io.kagami.raft.core.Snapshot;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +32,12 @@ public interface RaftStore extends AutoCloseable {
 
     /** Saves a snapshot of a prefix of the log and drops what only older snapshots needed. */
     void saveSnapshot(Snapshot snapshot);
+
+    /** What {@link #savePeers} has stored, in which a node may appear more than once. */
+    List<Progress> loadPeers();
+
+    /** Stores the progress of other members. Without {@code flush}, a power failure may undo the write. */
+    void savePeers(List<Progress> peers, boolean flush);
 
     @Override
     void close();

@@ -14,15 +14,17 @@ import io.kagami.raft.group.Founding;
 import io.kagami.raft.group.Handover;
 import io.kagami.raft.group.Links;
 import io.kagami.raft.group.Observer;
+import io.kagami.raft.group.PeerProgress;
 import io.kagami.raft.group.Proposer;
 import io.kagami.raft.group.QuorumLog;
+import io.kagami.raft.group.Replacements;
+import io.kagami.raft.group.RollbackGuard;
 import io.kagami.raft.group.Seating;
 import io.kagami.raft.group.Sequencer;
 import io.kagami.raft.group.VoterChanges;
 import io.kagami.raft.wire.Envelope;
 import io.kagami.raft.wire.EnvelopeCodec;
 import io.kagami.raft.wire.Message;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
@@ -52,12 +54,15 @@ public final class Replica {
     private final Founding founding;
     private final Handover handover;
     private final VoterChanges voterChanges;
+    private final PeerProgress peers;
     private final QuorumLog log;
 
     /** As of the last change of the seat; a member's term and vote are kept by its consensus. */
     private HardState state = HardState.INITIAL;
-    /** Null unless the node is a member. */
+    /** Null unless the node is a member, like {@code guard}. */
     private Consensus consensus;
+
+    private RollbackGuard guard;
     /** Null unless the node is an observer. */
     private Observer observer;
     /** Null unless the node is the leader and has applied an entry of its term, like {@code feed}. */
@@ -98,7 +103,9 @@ public final class Replica {
         discovery = new Discovery(config, session, links, clockMs);
         founding = new Founding(config, session, clockMs);
         handover = new Handover(links, clockMs);
-        voterChanges = new VoterChanges(config.self(), applied, handover, links, clockMs);
+        voterChanges = new VoterChanges(
+                config.self(), applied, handover, new Replacements(links, machine::accepts), links, clockMs);
+        peers = new PeerProgress(store, clockMs);
         log = new QuorumLog(clockMs);
     }
 
@@ -106,6 +113,7 @@ public final class Replica {
     public void start() {
         RaftStore.Stored stored = seating.load();
         QuorumRecovery.requireFinished(stored);
+        peers.load();
         if (stored.hardState().seat() != null) {
             enter(stored);
         }
@@ -142,6 +150,7 @@ public final class Replica {
      * Drops malformed bytes with a warning.
      *
      * @throws Superseded if the message shows that this node's group has been replaced
+     * @throws RolledBack if the message proves that the store is an older copy
      */
     public void receive(byte[] message) {
         Envelope envelope;
@@ -173,8 +182,7 @@ public final class Replica {
             log.dropped(conflict);
         }
         if (envelope.message() instanceof Message.Probe probe) {
-            // A refused node gets a response too, so that it can report the conflict.
-            links.send(sender.address(), status(probe));
+            onProbe(sender, probe, conflict.isEmpty());
         } else if (conflict.isEmpty() && envelope.message() instanceof Message.Status status) {
             onStatus(envelope, status);
         } else if (conflict.isEmpty() && envelope.groupId() != null) {
@@ -192,9 +200,11 @@ public final class Replica {
             admitIfAdded();
         }
         if (consensus != null) {
+            guard.release();
             workAsMember();
             handover.transfer(consensus);
             replicate();
+            guard.exchange();
         } else if (observer != null) {
             observer.work();
         }
@@ -263,11 +273,14 @@ public final class Replica {
         feed = null;
         if (state.observer()) {
             consensus = null;
+            guard = null;
             observer = new Observer(config.voterRole(), applied, links, clockMs, random.nextLong());
         } else {
             observer = null;
             consensus = new Consensus(config, store, stored, applied, clockMs, random);
             consensus.start();
+            guard = new RollbackGuard(consensus, peers, applied, links, clockMs, random.nextLong());
+            links.listen();
         }
     }
 
@@ -275,18 +288,49 @@ public final class Replica {
     private void admitIfAdded() {
         applied.membership()
                 .learner(config.self())
-                .filter(learner -> learner.generation() > state.seat().generation())
+                .filter(this::isLaterSeat)
                 .ifPresent(learner -> takeSeat(seating.admit(state, learner, applied.snapshot())));
+    }
+
+    private boolean isLaterSeat(Member self) {
+        return self.generation() > state.seat().generation();
+    }
+
+    private RolledBack retire(String evidence) {
+        seating.retire(state, new UUID(random.nextLong(), random.nextLong()));
+        return new RolledBack(
+                evidence + ", so this node's metadata directory is an older copy, and has forgotten votes or"
+                        + " acknowledged entries. The node has discarded it, and rejoins under a new directory id when it starts again.");
+    }
+
+    private void onProbe(Node sender, Message.Probe probe, boolean sameGroup) {
+        if (sameGroup && probe.asksForProgress() && guard != null) {
+            guard.onRequest(sender, probe);
+            return;
+        }
+        if (sameGroup && probe.asksForProgress()) {
+            // The members still count on a node at this address, which may know none of their addresses.
+            discovery.remember(sender.address());
+        }
+        // A refused node gets a response too, so that it can report the conflict.
+        links.send(sender.address(), status(probe));
     }
 
     private void onStatus(Envelope envelope, Message.Status status) {
         discovery.receive(status);
+        if (guard != null) {
+            guard.onStatus(envelope.sender(), status);
+        }
         if (status.founders() == null) {
             founding.receive(envelope, status);
             return;
         }
         if (state.seat() == null) {
             enter(seating.enter(status.founders()));
+        }
+        // Only a learner that has stored its seat is promoted.
+        if (status.applied().voter(config.self()).filter(this::isLaterSeat).isPresent()) {
+            throw retire("Node " + envelope.sender().id() + " knows this node as a voter");
         }
         // The entry that added this member is committed, so a later committed membership without it is its removal.
         if (consensus != null
@@ -301,7 +345,12 @@ public final class Replica {
 
     private void dispatch(Node sender, Message message) {
         if (message instanceof Message.Replication replication && consensus != null) {
-            consensus.receive(replication.message());
+            guard.receive(sender, replication.message());
+            updateLeadership();
+        } else if (message instanceof Message.ProgressReport report && consensus != null) {
+            if (!guard.onReport(sender, report)) {
+                throw retire("Node " + sender.id() + " has seen this node in a later state");
+            }
             updateLeadership();
         } else if (message instanceof Message.Entries entries && observer != null) {
             observer.receive(sender, entries);
@@ -401,11 +450,6 @@ public final class Replica {
 
     private Quorum view() {
         Membership membership = membership();
-        List<Quorum.Peer> voters = new ArrayList<>();
-        for (Member voter : membership == null ? List.<Member>of() : membership.voters()) {
-            long matchIndex = consensus == null ? -1 : consensus.matchIndex(voter);
-            voters.add(new Quorum.Peer(links.current(voter.node()), matchIndex, links.silentMs(voter.node())));
-        }
         List<Quorum.Peer> observers = !leading()
                 ? List.of()
                 : feed.observers().stream()
@@ -419,9 +463,19 @@ public final class Replica {
                 leading(),
                 consensus != null && membership.voter(config.self()).isPresent(),
                 observer != null ? observer.commitIndex() : applied.index(),
-                voters,
+                membership == null ? List.of() : view(membership.voters()),
+                membership == null ? List.of() : view(membership.learners()),
                 observers,
                 leader == null ? problem(membership) : "");
+    }
+
+    private List<Quorum.Peer> view(List<Member> members) {
+        return members.stream()
+                .map(member -> new Quorum.Peer(
+                        links.current(member.node()),
+                        consensus == null ? -1 : consensus.matchIndex(member),
+                        links.silentMs(member.node())))
+                .toList();
     }
 
     /** The text is composed at most once per tick. */

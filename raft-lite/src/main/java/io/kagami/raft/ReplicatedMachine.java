@@ -12,4 +12,9 @@ public interface ReplicatedMachine {
 
     /** Replaces the whole state by a snapshot taken at {@code index}. */
     void restore(long index, byte[] snapshot);
+
+    /** Whether the applied state accepts the node as the holder of its id. Only then does it replace a silent voter with that id. */
+    default boolean accepts(Node node) {
+        return true;
+    }
 }

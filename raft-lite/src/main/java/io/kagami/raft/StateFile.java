@@ -61,8 +61,7 @@ final class StateFile {
             in.end();
             return Optional.of(state);
         } catch (Decoder.Malformed e) {
-            throw new StoreFault(
-                    disk.describe(name) + " is damaged: " + e.getMessage() + ". Restore it from a backup.", e);
+            throw new StoreFault(disk.describe(name) + " is damaged: " + e.getMessage() + ". " + StoreFault.REMEDY, e);
         }
     }
 

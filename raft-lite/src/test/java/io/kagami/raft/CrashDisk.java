@@ -86,6 +86,34 @@ final class CrashDisk implements Disk {
         powerLossAt = Integer.MAX_VALUE;
     }
 
+    /** A snapshot of the volume, as its files are now. */
+    CrashDisk copy() {
+        CrashDisk copy = new CrashDisk(new Random(random.nextLong()), forceLies);
+        directory.keySet().forEach(name -> copy.copyFile(this, name));
+        return copy;
+    }
+
+    /** A copy of one file as it is certain to survive a power loss; empty if there is no such file. */
+    CrashDisk durableCopy(String name) {
+        CrashDisk copy = new CrashDisk(new Random(0), forceLies);
+        if (durableDirectory.containsKey(name)) {
+            copy.put(name, durableDirectory.get(name).durable);
+        }
+        return copy;
+    }
+
+    void copyFile(CrashDisk source, String name) {
+        put(name, source.directory.get(name).current);
+    }
+
+    private void put(String name, byte[] content) {
+        Inode inode = new Inode();
+        inode.durable = content.clone();
+        inode.current = inode.durable;
+        directory.put(name, inode);
+        durableDirectory.put(name, inode);
+    }
+
     private byte[] survivor(Inode inode) {
         int same = Arrays.mismatch(inode.durable, inode.current);
         if (same < 0 || random.nextInt(4) == 0) {

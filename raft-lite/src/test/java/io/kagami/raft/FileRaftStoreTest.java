@@ -78,7 +78,7 @@ class FileRaftStoreTest {
                     .isInstanceOf(StoreFault.class)
                     .hasMessageContaining(logFile())
                     .hasMessageContaining("position")
-                    .hasMessageContaining("estore the file");
+                    .hasMessageContaining(StoreFault.REMEDY);
             disk.flip(logFile(), at);
         }
         assertThat(indexes(store().load().entries())).hasSize(10);

@@ -113,25 +113,6 @@ class GroupTest {
     }
 
     @Test
-    void aWipedVoterIsAnObserverUntilItIsReplaced() {
-        Host leader = cluster.found(3);
-        cluster.await(leader.propose());
-        Host wiped = cluster.host(leader.id % 3 + 1);
-        wiped.wipe();
-        wiped.start();
-        cluster.await(wiped.propose());
-        assertThat(wiped.quorum().voter()).isFalse();
-        assertThat(ids(leader.quorum().observers())).containsExactly(wiped.id);
-        assertFails(add(leader, wiped.id), Reason.REFUSED, "remove the voter first");
-        cluster.await(remove(leader, wiped.id));
-        cluster.await(add(leader, wiped.id));
-        leader.crash();
-        cluster.await(wiped.propose());
-        assertThat(wiped.quorum().voter()).isTrue();
-        assertThat(wiped.machine.seen).hasSize(3);
-    }
-
-    @Test
     void oneNodeGrowsToThreeAndCanThenBeRemovedAndAddedAgain() {
         Host first = cluster.found(1);
         joiner();

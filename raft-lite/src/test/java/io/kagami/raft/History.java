@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /** The one history that all simulated nodes must agree on, and the safety properties of a group. */
 final class History {
@@ -76,6 +77,12 @@ final class History {
         }
     }
 
+    void voters(List<Quorum.Peer> voters) {
+        if (voters.stream().map(voter -> voter.node().id()).distinct().count() != voters.size()) {
+            violated("a node id votes twice in " + voters);
+        }
+    }
+
     void vote(Node voter, long term, int candidate) {
         int known = votes.computeIfAbsent(new Ballot(voter, term), b -> candidate);
         if (known != candidate) {
@@ -84,8 +91,13 @@ final class History {
     }
 
     /** A machine that compares everything it is given with the history. */
-    ReplicatedMachine checking(Numbers machine) {
+    ReplicatedMachine checking(Numbers machine, Predicate<Node> accepted) {
         return new ReplicatedMachine() {
+            @Override
+            public boolean accepts(Node node) {
+                return accepted.test(node);
+            }
+
             @Override
             public void apply(long index, byte[] entry) {
                 machine.apply(index, entry);

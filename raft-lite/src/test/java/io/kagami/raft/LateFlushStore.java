@@ -2,6 +2,7 @@ package io.kagami.raft;
 
 import io.kagami.raft.core.Entry;
 import io.kagami.raft.core.HardState;
+import io.kagami.raft.core.Progress;
 import io.kagami.raft.core.Snapshot;
 import java.util.List;
 
@@ -57,6 +58,16 @@ final class LateFlushStore implements RaftStore {
     @Override
     public void saveSnapshot(Snapshot snapshot) {
         write(false, () -> store.saveSnapshot(snapshot));
+    }
+
+    @Override
+    public List<Progress> loadPeers() {
+        return store.loadPeers();
+    }
+
+    @Override
+    public void savePeers(List<Progress> peers, boolean flush) {
+        store.savePeers(peers, flush);
     }
 
     @Override

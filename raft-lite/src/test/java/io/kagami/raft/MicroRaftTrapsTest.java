@@ -2,15 +2,24 @@ package io.kagami.raft;
 
 import static io.kagami.raft.SimulatedCluster.address;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.raft.SimulatedCluster.Host;
 import io.kagami.raft.consensus.Promises;
+import io.kagami.raft.wire.Envelope;
+import io.kagami.raft.wire.EnvelopeCodec;
+import io.kagami.raft.wire.Message;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Each test fails without one of the safeguards in the package {@code consensus}. */
+/** Each test fails without one of the safeguards in the package {@code consensus}, or with a fault that older versions of MicroRaft had. */
 class MicroRaftTrapsTest {
     private final SimulatedCluster cluster = new SimulatedCluster(1);
 
@@ -21,6 +30,96 @@ class MicroRaftTrapsTest {
     private void commit(Host host, int entries, int padding) {
         for (int i = 0; i < entries; i++) {
             cluster.await(host.propose(padding));
+        }
+    }
+
+    /** Commits an entry and returns the follower's last acknowledgement. */
+    private Envelope acknowledgement(Host leader, Host follower) {
+        List<Envelope> sent = new ArrayList<>();
+        cluster.tap = bytes -> sent.add(EnvelopeCodec.decode(bytes));
+        commit(leader, 1, 0);
+        cluster.run(100);
+        return sent.stream()
+                .filter(envelope -> envelope.sender().sameAs(follower.node)
+                        && envelope.message() instanceof Message.Replication replication
+                        && Promises.acknowledgesEntries(replication.message()))
+                .reduce((earlier, later) -> later)
+                .orElseThrow();
+    }
+
+    @Test
+    void anAcknowledgementOfAnEarlierTermIsNotCounted() {
+        Host leader = cluster.found(3);
+        cluster.run(1000);
+        Host follower = others(leader).get(0);
+        Host lagging = others(leader).get(1);
+        lagging.crash();
+        Envelope old = acknowledgement(leader, follower);
+        cluster.drop = message -> message.target().node().sameAs(follower.node);
+        cluster.await("the leader to step down", () -> cluster.leader().isEmpty());
+        lagging.start();
+        assertThat(cluster.awaitLeader()).isEqualTo(leader);
+
+        leader.replica.receive(EnvelopeCodec.encode(old, 1000));
+        cluster.run(200);
+
+        assertThat(leader.quorum().voters())
+                .filteredOn(voter -> voter.node().sameAs(follower.node))
+                .extracting(Quorum.Peer::matchIndex)
+                .containsExactly(-1L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 40})
+    void aRestartedFollowerThatWasOnceALearnerStartsAnElection(int entriesSincePromotion) {
+        Host first = cluster.found(1);
+        for (int id = 2; id <= 3; id++) {
+            Host host = cluster.add(node -> RaftConfig.joining(node, List.of(address(1))));
+            host.start();
+            cluster.run(1000);
+            cluster.await(first.call(replica -> replica.addVoter(host.id, new UUID(0, 0))));
+        }
+        cluster.run(1000);
+        // Only node 3 has the whole log afterwards, so no other node can win.
+        cluster.host(2).crash();
+        commit(first, entriesSincePromotion, 0);
+        cluster.hosts.forEach(Host::crash);
+        others(first).forEach(Host::start);
+        assertThat(cluster.awaitLeader()).isEqualTo(cluster.host(3));
+    }
+
+    @Test
+    void anExceptionInAMessageHandlerStopsTheNode() {
+        Host leader = cluster.found(3);
+        cluster.run(1000);
+        Envelope real = acknowledgement(leader, others(leader).get(0));
+        // With two acknowledgements beyond its log, the leader tries to commit an entry that it lacks.
+        List<byte[]> impossible = Stream.of(
+                        real, acknowledgement(leader, others(leader).get(1)))
+                .map(envelope -> new Envelope(
+                        envelope.sender(),
+                        envelope.groupId(),
+                        envelope.clusterId(),
+                        new Message.Replication(
+                                Promises.acknowledging(((Message.Replication) envelope.message()).message(), 1000))))
+                .map(envelope -> EnvelopeCodec.encode(envelope, 1000))
+                .toList();
+        assertThatThrownBy(() -> impossible.forEach(leader.replica::receive))
+                .isInstanceOfAny(IllegalStateException.class, AssertionError.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"150, 150", "400, 400", "0, 600"})
+    void twoVotersWithSlowDisksElectALeaderWithinAFewTerms(int firstFsyncMs, int secondFsyncMs) {
+        for (long seed = 1; seed <= 20; seed++) {
+            SimulatedCluster slow = new SimulatedCluster(seed);
+            Host old = slow.found(3);
+            slow.run(1000);
+            long term = old.quorum().term();
+            slow.host(old.id % 3 + 1).fsyncMs = firstFsyncMs;
+            slow.host((old.id + 1) % 3 + 1).fsyncMs = secondFsyncMs;
+            old.crash();
+            assertThat(slow.awaitLeader().quorum().term()).isLessThanOrEqualTo(term + 15);
         }
     }
 

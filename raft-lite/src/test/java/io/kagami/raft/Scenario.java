@@ -3,8 +3,10 @@ package io.kagami.raft;
 import io.kagami.raft.SimulatedCluster.Host;
 import io.kagami.raft.consensus.ConsensusMessage;
 import io.kagami.raft.consensus.Promises;
+import io.kagami.raft.core.Snapshot;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -27,6 +29,9 @@ final class Scenario {
     private boolean faulty = true;
     private int openChanges;
     private long wipeFromMs;
+    private final Map<Host, SimulatedCluster.Backup> backups = new HashMap<>();
+    /** The host that was rolled back last, until it has caught up again. */
+    private Host rolledBack;
 
     Scenario(long seed, UnaryOperator<RaftStore> stores) {
         cluster = new SimulatedCluster(seed);
@@ -47,11 +52,15 @@ final class Scenario {
     /** Returns how often each notable event occurred. */
     Map<String, Integer> run() {
         addHosts();
+        // With one entry per message, a very slow disk would not clear its backlog within the timeout of a proposal.
+        int fsyncMs = cluster.limits.chunkBytes() >= 4000 ? oneOf(0, 150) : oneOf(0, 0, 10);
+        cluster.hosts.forEach(host -> host.fsyncMs = random.nextInt(4) == 0 ? 0 : fsyncMs);
         load();
         fault();
         cluster.run(FAULTY_MS);
         heal();
         requireProgress();
+        requireRepair();
         cluster.counts.put("proposals applied", cluster.history.size());
         return cluster.counts;
     }
@@ -102,7 +111,7 @@ final class Scenario {
             return;
         }
         Host host = random.nextInt(3) == 0 ? cluster.leader().orElseGet(this::anyHost) : anyHost();
-        switch (random.nextInt(16)) {
+        switch (random.nextInt(20)) {
             case 0 -> host.crash();
             case 1, 2 -> host.disk.losePowerAt(1 + random.nextInt(25));
             case 3 -> host.pausedUntilMs = cluster.nowMs + random.nextInt(5000);
@@ -116,6 +125,9 @@ final class Scenario {
                     cluster.hosts.forEach(Host::crash);
                 }
             }
+            case 11, 12 ->
+                cluster.hosts.stream().filter(each -> random.nextBoolean()).forEach(this::backUp);
+            case 13, 14 -> rollBack(host);
             default -> cluster.leader().ifPresent(this::changeVoters);
         }
         after(random.nextInt(1300), this::fault);
@@ -157,20 +169,67 @@ final class Scenario {
         }
     }
 
-    /** Wipes a disk only if every membership that may be in force keeps a majority. */
     private void wipe(Host host) {
+        if (mayDamage(host)) {
+            cluster.count(host.quorum().voter() ? "voters wiped" : "observers wiped");
+            host.wipe();
+        }
+    }
+
+    /** A copy from before the group had its current size could found a group again, or lead alone. */
+    private void backUp(Host host) {
+        if (host.up() && host.quorum().voters().size() > 1 && (!backups.containsKey(host) || random.nextInt(4) == 0)) {
+            backups.put(host, host.backUp());
+        }
+    }
+
+    private void rollBack(Host host) {
+        SimulatedCluster.Backup backup = backups.get(host);
+        if (backup != null && mayDamage(host) && witnessed(backup)) {
+            cluster.count(host.quorum().leading() ? "leaders rolled back" : "other nodes rolled back");
+            rolledBack = host;
+            host.rollBack(backup);
+        }
+    }
+
+    /** A rollback goes unnoticed among voters that have never seen a later state, which is the documented limit. */
+    private boolean witnessed(SimulatedCluster.Backup backup) {
+        Host leader = cluster.leader().orElseThrow();
+        if (!voters(leader).contains(backup.node().directoryId())) {
+            return true;
+        }
+        RaftStore.Stored copy = new FileRaftStore(backup.disk().copy()).load();
+        long term = copy.hardState().term();
+        long lastIndex =
+                copy.snapshot().map(Snapshot::index).orElse(0L) + copy.entries().size();
+        return leader.quorum().voters().stream()
+                .map(voter -> cluster.host(voter.node().id()))
+                .filter(other -> other.id != backup.node().id())
+                .allMatch(other -> new FileRaftStore(other.disk.durableCopy(ProgressFiles.FLUSHED))
+                        .loadPeers().stream()
+                                .filter(seen -> seen.member().node().sameAs(backup.node()))
+                                .anyMatch(seen ->
+                                        seen.term() > term || (seen.term() == term && seen.index() > lastIndex)));
+    }
+
+    /** Damages a disk only if every membership that may be in force keeps a majority. */
+    private boolean mayDamage(Host host) {
         Host leader = cluster.leader().orElse(null);
         if (leader == null || openChanges > 0 || cluster.nowMs < wipeFromMs || hasWipedVoter(leader)) {
-            return;
+            return false;
         }
         Set<UUID> voters = voters(leader);
         boolean agreed = cluster.hosts.stream()
                 .allMatch(each -> each.up() && voters(each).equals(voters));
-        boolean voter = voters.contains(host.node.directoryId());
-        if (agreed && (!voter || voters.size() >= 3)) {
-            cluster.count(voter ? "voters wiped" : "observers wiped");
-            host.wipe();
-        }
+        return agreed && (!voters.contains(host.node.directoryId()) || voters.size() >= 3);
+    }
+
+    /** Without an operator, every voter must again be a running node, and no replacement may remain open. */
+    private void requireRepair() {
+        cluster.await("every damaged voter to be replaced", () -> cluster.leader()
+                .filter(leader ->
+                        !hasWipedVoter(leader) && leader.quorum().learners().isEmpty())
+                .isPresent());
     }
 
     private void changeVoters(Host leader) {
@@ -211,8 +270,12 @@ final class Scenario {
     }
 
     private boolean hasWipedVoter(Host leader) {
-        return leader.quorum().voters().stream()
-                .anyMatch(peer -> !peer.node().sameAs(cluster.host(peer.node().id()).node));
+        if (rolledBack != null && rolledBack.up() && caughtUp(rolledBack)) {
+            rolledBack = null;
+        }
+        return rolledBack != null
+                || leader.quorum().voters().stream().anyMatch(peer -> !peer.node()
+                        .sameAs(cluster.host(peer.node().id()).node));
     }
 
     private static Set<UUID> voters(Host host) {

@@ -2,8 +2,11 @@ package io.kagami.raft;
 
 import io.kagami.raft.consensus.ConsensusMessage;
 import io.kagami.raft.consensus.Promises;
+import io.kagami.raft.core.HardState;
 import io.kagami.raft.wire.EnvelopeCodec;
 import io.kagami.raft.wire.Message;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -30,6 +33,8 @@ final class SimulatedCluster {
 
     private record Event(long atMs, long sequence, Runnable action) {}
 
+    record Backup(Node node, CrashDisk disk) {}
+
     /** One machine, across restarts and wiped disks. */
     final class Host {
         final int id;
@@ -41,8 +46,13 @@ final class SimulatedCluster {
 
         Numbers machine;
         long pausedUntilMs;
+        /** How long each fsync blocks the node. */
+        int fsyncMs;
+
+        private int forcesBeforeAction;
         private long workAtMs;
         private long clockOrigin;
+        private long busyUntilMs;
 
         private Host(int id, Function<Node, RaftConfig> configuration) {
             this.id = id;
@@ -64,18 +74,51 @@ final class SimulatedCluster {
             }
             trace("start " + id);
             machine = new Numbers();
+            adoptStoredIdentity();
+            forcesBeforeAction = disk.forces();
             long origin = random.nextInt();
             replica = new Replica(
                     configuration.apply(node).withLimits(limits),
                     stores.apply(new FileRaftStore(disk, LOG_FILE_BYTES)),
                     (address, message) -> send(this, address, message),
-                    history.checking(machine),
-                    () -> origin + nowMs,
+                    history.checking(machine, holder -> accepted.test(holder)),
+                    () -> origin + localMs(),
                     new Random(random.nextLong()));
             clockOrigin = origin;
             pausedUntilMs = 0;
             workAtMs = Long.MAX_VALUE;
             act(Replica::start);
+        }
+
+        /** As the broker does, takes the directory id from the store. */
+        private void adoptStoredIdentity() {
+            try {
+                new StateFile(disk)
+                        .read()
+                        .map(HardState::seat)
+                        .map(HardState.Seat::owner)
+                        .filter(owner -> restored.contains(node.directoryId()))
+                        .ifPresent(owner -> node = owner.withAddress(node.address()));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        /** The cluster's time plus the fsyncs of the current action. */
+        private long localMs() {
+            return Math.max(nowMs, busyUntilMs) + (long) fsyncMs * (disk.forces() - forcesBeforeAction);
+        }
+
+        Backup backUp() {
+            return new Backup(node, disk.copy());
+        }
+
+        void rollBack(Backup backup) {
+            crash();
+            trace("roll back " + id);
+            disk = backup.disk().copy();
+            node = backup.node();
+            restored.add(node.directoryId());
         }
 
         /** Loses power between two operations of the disk. */
@@ -113,8 +156,8 @@ final class SimulatedCluster {
         }
 
         private void deliver(byte[] message) {
-            if (nowMs < pausedUntilMs) {
-                at(pausedUntilMs, () -> deliver(message));
+            if (nowMs < Math.max(pausedUntilMs, busyUntilMs)) {
+                at(Math.max(pausedUntilMs, busyUntilMs), () -> deliver(message));
             } else if (up()) {
                 act(r -> r.receive(message));
                 workAt(nowMs + random.nextInt(2));
@@ -122,14 +165,14 @@ final class SimulatedCluster {
         }
 
         private void workAt(long atMs) {
-            long dueMs = Math.max(atMs, Math.max(nowMs, pausedUntilMs));
+            long dueMs = Math.max(Math.max(atMs, busyUntilMs), Math.max(nowMs, pausedUntilMs));
             if (dueMs < workAtMs) {
                 workAtMs = dueMs;
                 at(dueMs, () -> {
                     if (up() && workAtMs == dueMs) {
                         workAtMs = Long.MAX_VALUE;
-                        if (nowMs < pausedUntilMs) {
-                            workAt(pausedUntilMs);
+                        if (nowMs < Math.max(pausedUntilMs, busyUntilMs)) {
+                            workAt(nowMs);
                         } else {
                             act(Replica::work);
                         }
@@ -145,12 +188,23 @@ final class SimulatedCluster {
                 count("power losses inside a store call");
                 crash();
                 return;
+            } catch (RolledBack e) {
+                count("rollbacks detected");
+                if (!restored.contains(node.directoryId())) {
+                    history.violated("node " + id + " has discarded an intact store: " + e.getMessage());
+                }
+                crash();
+                at(nowMs + 10, this::start);
+                return;
             } finally {
+                busyUntilMs = localMs();
+                forcesBeforeAction = disk.forces();
                 history.check();
             }
             if (quorum().leaderId() >= 0) {
                 history.leader(quorum().term(), quorum().leaderId());
             }
+            history.voters(quorum().voters());
             history.reached(replica.appliedIndex(), machine);
             workAt(replica.nextDeadlineMs() - clockOrigin);
         }
@@ -165,6 +219,7 @@ final class SimulatedCluster {
 
     RaftConfig.Limits limits = new RaftConfig.Limits(1000, 64, 2000, 30, 100_000, 200);
     UnaryOperator<RaftStore> stores = store -> store;
+    Predicate<Node> accepted = node -> true;
     Consumer<Host> onCrash = host -> {};
     BiConsumer<Host, ConsensusMessage> onSend = (host, message) -> {};
     Predicate<ConsensusMessage> drop = message -> false;
@@ -180,6 +235,9 @@ final class SimulatedCluster {
             new PriorityQueue<>(Comparator.comparingLong(Event::atMs).thenComparingLong(Event::sequence));
     /** Pairs of sender and receiver. */
     private final Set<List<Integer>> blocked = new HashSet<>();
+
+    /** The directory ids of all backups that have been restored. */
+    private final Set<UUID> restored = new HashSet<>();
 
     private long sequence;
 
@@ -316,7 +374,7 @@ final class SimulatedCluster {
             if (to.node.address().equals(address) && !blocked.contains(List.of(from.id, to.id))) {
                 for (boolean again = random.nextDouble() >= lossRate; again; again = random.nextDouble() < repeatRate) {
                     int delayMs = random.nextDouble() < lateRate ? random.nextInt(4000) : random.nextInt(latencyMsMax);
-                    at(nowMs + 1 + delayMs, () -> to.deliver(bytes));
+                    at(from.localMs() + 1 + delayMs, () -> to.deliver(bytes));
                 }
             }
         }

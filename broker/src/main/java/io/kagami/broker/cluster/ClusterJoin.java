@@ -6,10 +6,12 @@ import io.kagami.broker.core.cluster.ClusterRecord.ClusterIdSet;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.raft.Quorum;
 import io.kagami.raft.StoreFault;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -17,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -26,6 +29,9 @@ import org.slf4j.LoggerFactory;
 final class ClusterJoin {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterJoin.class);
     private static final long POLL_MS = 200;
+    /** A controller of an older release replaces no voter. */
+    private static final long REPLACEMENT_WAIT_MS = 15_000;
+
     private static final Set<Errors> RETRIED =
             Set.of(Errors.NOT_CONTROLLER, Errors.REQUEST_TIMED_OUT, Errors.THROTTLING_QUOTA_EXCEEDED);
 
@@ -46,7 +52,7 @@ final class ClusterJoin {
             if (inFile != null) {
                 throw new StoreFault(
                         directory + " has a meta.properties of cluster " + inFile
-                                + " but its metadata log is empty. Restore the log from a backup, or empty the directory to create a new cluster.");
+                                + " but its metadata log is empty. If this node was the only voter, restore the whole directory from a backup. If the cluster has other voters, empty the directory and name them in controller.quorum.bootstrap.servers. To create a new cluster, empty this directory and the data directories.");
             }
             name(configured != null ? configured : Uuid.randomUuid().toString());
         }
@@ -93,13 +99,32 @@ final class ClusterJoin {
                     .brokers()
                     .epoch(node.id());
             predecessor.ifPresent(replaced -> LOG.warn(
-                    "Node {} last ran with the directory ID {}. This node replaces it and copies its replicas from their leaders",
+                    "Node {} last ran with the directory ID {}. This node replaces it",
                     node.id(),
                     replaced.registration().directoryId()));
+            awaitReplacement(node);
             return epoch;
         } catch (Refused e) {
             throw new StoreFault(e.getMessage(), e);
         }
+    }
+
+    /** An operator who sees this node ready may stop the next one, so it first takes over its former voter's place. */
+    private void awaitReplacement(Registration node) {
+        UUID directoryId = RaftCluster.toJava(node.directoryId());
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(REPLACEMENT_WAIT_MS);
+        boolean controller = link.config(node.id(), directoryId).voterRole();
+        while (controller && awaitsSeat(node.id()) && !cluster.failed() && System.nanoTime() - deadline < 0) {
+            link.onReplacingVoter();
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
+        }
+    }
+
+    private boolean awaitsSeat(int id) {
+        Quorum quorum = cluster.quorum();
+        return !quorum.voter()
+                && Stream.concat(quorum.voters().stream(), quorum.learners().stream())
+                        .anyMatch(member -> member.node().id() == id);
     }
 
     private Optional<BrokerImage> inAnotherDirectory(Registration node) {

@@ -5,6 +5,7 @@ import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecordCodec;
 import io.kagami.broker.core.cluster.ClusterSnapshot;
 import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.raft.Node;
 import io.kagami.raft.ReplicatedMachine;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -148,6 +149,16 @@ final class ClusterMachine implements ReplicatedMachine {
     /** See {@link Cluster#published}. */
     CompletionStage<Void> published(long index) {
         return waiters.await(index);
+    }
+
+    /** The registration rules decide which process holds a node id, so a duplicate never displaces a voter. */
+    @Override
+    public boolean accepts(Node node) {
+        return latest.brokers()
+                .node(node.id())
+                .filter(holder ->
+                        RaftCluster.toJava(holder.registration().directoryId()).equals(node.directoryId()))
+                .isPresent();
     }
 
     @Override

@@ -43,11 +43,7 @@ final class IdentityFile {
         if (!VERSION.equals(version)) {
             throw new StoreFault(file + " has version " + version + ", this program reads " + VERSION + ".");
         }
-        String node = required(properties, "node.id", file);
-        if (!node.equals(Integer.toString(nodeId))) {
-            throw new StoreFault(file + " belongs to node.id " + node + ", the configuration says " + nodeId
-                    + ". Correct node.id or metadata.log.dir.");
-        }
+        requireOwner(file, required(properties, "node.id", file), nodeId);
         if (!properties.containsKey(DIRECTORY_ID)) {
             return new Identity(null, required(properties, "cluster.id", file));
         }
@@ -58,6 +54,14 @@ final class IdentityFile {
         } catch (IllegalArgumentException e) {
             throw new StoreFault(
                     file + " has an invalid directory.id. Restore the file, or delete it to have it written anew.", e);
+        }
+    }
+
+    static void requireOwner(Path path, String owner, int nodeId) {
+        if (!owner.equals(Integer.toString(nodeId))) {
+            throw new StoreFault(path + " belongs to node.id " + owner + ", the configuration says " + nodeId
+                    + ". Correct node.id or metadata.log.dir, or mount this node's own volume. If the metadata directory is"
+                    + " only a copy of the other node's, empty it: a node of a cluster then rejoins by itself.");
         }
     }
 

@@ -31,9 +31,12 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.raft.FileRaftStore;
+import io.kagami.raft.Node;
 import io.kagami.raft.Quorum;
 import io.kagami.raft.Raft;
+import io.kagami.raft.RaftConfig;
 import io.kagami.raft.RaftLoop;
+import io.kagami.raft.RolledBack;
 import io.kagami.raft.StoreFault;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -75,6 +78,8 @@ public final class RaftCluster implements Cluster {
 
     private volatile Raft raft;
     private volatile boolean failed;
+    /** Completes with null when the start is over, or with the rollback that has ended it. */
+    private final CompletableFuture<RolledBack> startOutcome = new CompletableFuture<>();
 
     private RaftCluster(int nodeId, Uuid directoryId, QuorumLink link, long session, Consumer<Throwable> fatal) {
         this.nodeId = nodeId;
@@ -116,6 +121,21 @@ public final class RaftCluster implements Cluster {
         if (clusterIdOrNull != null && !CLUSTER_ID.matcher(clusterIdOrNull).matches()) {
             throw new StoreFault("Invalid cluster.id '" + clusterIdOrNull + "': it must match " + CLUSTER_ID + ".");
         }
+        try {
+            return open(directory, nodeId, clusterIdOrNull, clock, fatal, link);
+        } catch (RolledBack e) {
+            // The store now holds a new identity, which has nothing to forget.
+            return open(directory, nodeId, clusterIdOrNull, clock, fatal, link);
+        }
+    }
+
+    private static RaftCluster open(
+            Path directory,
+            int nodeId,
+            String clusterIdOrNull,
+            InstantSource clock,
+            Consumer<Throwable> fatal,
+            QuorumLink link) {
         FileRaftStore store = FileRaftStore.open(directory);
         Identity identity;
         try {
@@ -132,10 +152,14 @@ public final class RaftCluster implements Cluster {
                 fatal);
         try {
             cluster.join(directory, store, identity, clusterIdOrNull);
+            if (!cluster.startOutcome.complete(null)) {
+                throw cluster.startOutcome.join();
+            }
             return cluster;
         } catch (RuntimeException e) {
             cluster.close();
-            throw e;
+            RolledBack rollback = cluster.startOutcome.getNow(null);
+            throw rollback != null ? rollback : e;
         }
     }
 
@@ -144,7 +168,9 @@ public final class RaftCluster implements Cluster {
         Identity stored = IdentityFile.read(directory, nodeId);
         ClusterJoin.requireSameCluster(directory, stored.clusterId(), configured, "meta.properties");
         boolean unused = stored.directoryId() != null && stored.clusterId() == null;
-        Uuid directoryId = FileRaftStore.owner(directory)
+        Optional<Node> storeOwner = FileRaftStore.owner(directory);
+        storeOwner.ifPresent(owner -> IdentityFile.requireOwner(directory, Integer.toString(owner.id()), nodeId));
+        Uuid directoryId = storeOwner
                 .map(owner -> new Uuid(
                         owner.directoryId().getMostSignificantBits(),
                         owner.directoryId().getLeastSignificantBits()))
@@ -158,8 +184,14 @@ public final class RaftCluster implements Cluster {
 
     private void join(Path directory, FileRaftStore store, Identity identity, String configured) {
         String expected = configured != null ? configured : identity.clusterId();
+        RaftConfig config = link.config(nodeId, toJava(directoryId)).withClusterId(configured);
+        boolean logLost = identity.clusterId() != null && !FileRaftStore.belongsToGroup(directory);
         raft = RaftLoop.start(
-                link.config(nodeId, toJava(directoryId)).withClusterId(configured), store, link, machine, this::fail);
+                logLost && config.founders().size() > 1 ? config.withoutFounding() : config,
+                store,
+                link,
+                machine,
+                this::fail);
         link.connect(expected, raft::receive);
         loop.await(() -> {});
         String clusterId = new ClusterJoin(this, link).settleClusterId(directory, identity.clusterId(), configured);
@@ -172,7 +204,9 @@ public final class RaftCluster implements Cluster {
     private void fail(Throwable failure) {
         failed = true;
         proposals.abandon(failure);
-        fatal.accept(failure);
+        if (!(failure instanceof RolledBack rollback && startOutcome.complete(rollback))) {
+            fatal.accept(failure);
+        }
     }
 
     boolean failed() {
@@ -228,7 +262,7 @@ public final class RaftCluster implements Cluster {
                 failure -> CompletableFuture.failedFuture(Proposals.refusedBecause(failure)));
     }
 
-    private static UUID toJava(Uuid id) {
+    static UUID toJava(Uuid id) {
         return new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
     }
 

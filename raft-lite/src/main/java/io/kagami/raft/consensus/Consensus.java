@@ -7,10 +7,12 @@ import io.kagami.raft.core.HardState;
 import io.kagami.raft.core.Member;
 import io.kagami.raft.core.Membership;
 import io.kagami.raft.core.MembershipChange;
+import io.kagami.raft.core.Progress;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;
 import io.microraft.RaftRole;
+import io.microraft.exception.RaftException;
 import io.microraft.impl.RaftNodeImpl;
 import io.microraft.impl.state.FollowerState;
 import io.microraft.impl.state.RaftGroupMembersState;
@@ -20,6 +22,7 @@ import io.microraft.model.message.RaftMessage;
 import io.microraft.transport.Transport;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
@@ -30,8 +33,6 @@ import java.util.function.LongSupplier;
  */
 public final class Consensus {
     private static final int HEARTBEAT_PERIOD_SECONDS = 1;
-    private static final int HEARTBEAT_TIMEOUT_SECONDS = 2;
-    private static final int ELECTION_TIMEOUT_MS = 300;
     private static final int REPORT_PERIOD_SECONDS = 3600;
     /** Room in MicroRaft's fixed-size log that proposals cannot take, for the first entries of terms and for membership changes. */
     private static final int RESERVED_ENTRIES = 1024;
@@ -40,6 +41,8 @@ public final class Consensus {
     private final RaftConfig.Limits limits;
     private final FailureLatch latch = new FailureLatch();
     private final List<ConsensusMessage> outbox = new ArrayList<>();
+    private final LongSupplier clockMs;
+    private final ElectionTimer election;
     private final InlineExecutor executor;
     private final StoreAdapter store;
     private final MachineAdapter machine;
@@ -64,8 +67,10 @@ public final class Consensus {
             Random random) {
         self = new Member(config.self(), stored.hardState().seat().generation());
         limits = config.limits();
-        executor = new InlineExecutor(clockMs);
-        store = new StoreAdapter(raftStore, stored.hardState(), latch);
+        this.clockMs = clockMs;
+        election = new ElectionTimer(config.timeouts(), random);
+        executor = new InlineExecutor(clockMs, election, latch);
+        store = new StoreAdapter(raftStore, stored.hardState(), latch, clockMs);
         machine = new MachineAdapter(applier, store, () -> state().log(), limits, latch);
         node = (RaftNodeImpl) RaftNode.newBuilder()
                 .setGroupId(Models.GROUP)
@@ -75,13 +80,13 @@ public final class Consensus {
                         stored.snapshot().orElse(null),
                         stored.entries(),
                         limits.chunkBytes()))
-                .setConfig(settings(limits, stored.entries().size()))
+                .setConfig(settings(limits, config.timeouts(), stored.entries().size()))
                 .setModelFactory(Models.FACTORY)
                 .setExecutor(executor)
                 .setStore(store)
                 .setStateMachine(machine)
                 .setTransport(new Outbound())
-                .setRaftNodeReportListener(report -> onReport())
+                .setRaftNodeReportListener(report -> latch.run(this::onReport))
                 .setClock(new MonotonicClock(clockMs))
                 .setRandom(random)
                 .build();
@@ -90,11 +95,13 @@ public final class Consensus {
         inbound = new Inbound(node);
     }
 
-    private static io.microraft.RaftConfig settings(RaftConfig.Limits limits, int storedEntries) {
+    private static io.microraft.RaftConfig settings(
+            RaftConfig.Limits limits, RaftConfig.Timeouts timeouts, int storedEntries) {
         return io.microraft.RaftConfig.newBuilder()
                 .setLeaderHeartbeatPeriodSecs(HEARTBEAT_PERIOD_SECONDS)
-                .setLeaderHeartbeatTimeoutSecs(HEARTBEAT_TIMEOUT_SECONDS)
-                .setLeaderElectionTimeoutMillis(ELECTION_TIMEOUT_MS)
+                .setLeaderHeartbeatTimeoutSecs(
+                        Math.max(2 * HEARTBEAT_PERIOD_SECONDS, (timeouts.fetchMs() + 999L) / 1000))
+                .setLeaderElectionTimeoutMillis(timeouts.electionMs())
                 .setCommitCountToTakeSnapshot(limits.snapshotEntries())
                 .setMaxPendingLogEntryCount(limits.queuedProposalsMax() + storedEntries + RESERVED_ENTRIES)
                 .setTransferSnapshotsFromFollowersEnabled(false)
@@ -131,6 +138,7 @@ public final class Consensus {
             }
         } while (snapshotIfDue());
         store.flush();
+        election.onFlushed(clockMs.getAsLong(), store.hardStateFlushMs());
         List<ConsensusMessage> messages = List.copyOf(outbox);
         outbox.clear();
         return messages;
@@ -164,13 +172,33 @@ public final class Consensus {
     /** Asks a voter that has the whole log to start an election, unless such a request is still open. */
     public void transferLeadership(Member voter) {
         if (state.leadershipTransferState() == null) {
-            run(() -> node.transferLeadership(new Endpoint(voter)));
+            accepted(node.transferLeadership(new Endpoint(voter)));
         }
     }
 
     /** Gives up the leadership without a successor. */
     public void stepDown() {
         run(() -> node.toFollower(state.term()));
+    }
+
+    /** Moves to a later term without a vote. */
+    public void enterTerm(long term) {
+        run(() -> node.toFollower(Math.toIntExact(term)));
+    }
+
+    /** This member's progress, which is durable directly after {@link #work}. */
+    public Progress progress() {
+        return ProgressRules.own(self, state);
+    }
+
+    /** What a message proves about its sender's store. */
+    public Optional<Progress> senderProgress(ConsensusMessage message) {
+        return ProgressRules.ofSender(message, state);
+    }
+
+    /** Whether this member lacks a term, a vote or an entry that another node has seen it hold. */
+    public boolean hasForgotten(Progress seen) {
+        return ProgressRules.forgotten(seen, self, state);
     }
 
     public Member self() {
@@ -243,7 +271,12 @@ public final class Consensus {
 
     private boolean accepted(CompletableFuture<?> outcome) {
         settle();
-        return !outcome.isCompletedExceptionally();
+        Throwable failure = outcome.handle((result, thrown) -> thrown).getNow(null);
+        // MicroRaft refuses with subclasses, and wraps its own exceptions in the base class.
+        if (failure != null && failure.getClass() == RaftException.class && failure.getCause() != null) {
+            throw new IllegalStateException("MicroRaft failed to change its log", failure);
+        }
+        return failure == null;
     }
 
     private void run(Runnable call) {
@@ -262,6 +295,12 @@ public final class Consensus {
         if (node.getStatus() == RaftNodeStatus.TERMINATED) {
             throw new IllegalStateException("MicroRaft has terminated; its log messages give the cause");
         }
+        if (state.leader() != null) {
+            election.reset();
+        } else if (state.role() == RaftRole.CANDIDATE && !election.electionOpen()) {
+            // MicroRaft starts an election from within other tasks, where it still only logs an exception.
+            throw new IllegalStateException("MicroRaft failed to start an election; its log messages give the cause");
+        }
         machine.applyUpTo(state.lastApplied());
     }
 
@@ -271,7 +310,7 @@ public final class Consensus {
             // A former leader's chunks could be mixed with the current leader's, whose snapshot may be encoded
             // differently.
             if (!(message instanceof InstallSnapshotRequest request) || request.isSenderLeader()) {
-                outbox.add(new ConsensusMessage(Endpoint.member(target), lastIndex(), message));
+                latch.run(() -> outbox.add(new ConsensusMessage(Endpoint.member(target), lastIndex(), message)));
             }
         }
 

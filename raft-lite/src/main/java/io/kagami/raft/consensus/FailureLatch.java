@@ -1,6 +1,6 @@
 package io.kagami.raft.consensus;
 
-/** MicroRaft logs an exception of the store or the machine and carries on. This latch keeps the first one, so that the node stops instead. */
+/** MicroRaft logs an exception of the store, the machine or its own handlers and carries on. This latch keeps the first one, so that the node stops instead. */
 final class FailureLatch {
     private RuntimeException exception;
     private Error error;
@@ -11,10 +11,14 @@ final class FailureLatch {
         try {
             action.run();
         } catch (RuntimeException e) {
-            exception = e;
+            if (exception == null) {
+                exception = e;
+            }
             throw e;
         } catch (Error e) {
-            error = e;
+            if (error == null) {
+                error = e;
+            }
             throw e;
         }
     }

@@ -1,6 +1,7 @@
 package io.kagami.raft.consensus;
 
 import io.microraft.executor.RaftNodeExecutor;
+import io.microraft.impl.task.LeaderElectionTimeoutTask;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.concurrent.TimeUnit;
@@ -8,7 +9,7 @@ import java.util.function.LongSupplier;
 
 /**
  * MicroRaft's executor without a thread. Calls into MicroRaft run at once. The tasks that it submits itself wait for {@link #runNext},
- * so all entries that were appended in between share one flush.
+ * so all entries that were appended in between share one flush. An exception of any task trips the latch.
  */
 final class InlineExecutor implements RaftNodeExecutor {
     private record Task(long dueMs, long sequence, Runnable action) {}
@@ -16,15 +17,19 @@ final class InlineExecutor implements RaftNodeExecutor {
     private final LongSupplier clockMs;
     private final PriorityQueue<Task> tasks =
             new PriorityQueue<>(Comparator.comparingLong(Task::dueMs).thenComparingLong(Task::sequence));
+    private final ElectionTimer election;
+    private final FailureLatch latch;
     private long sequence;
 
-    InlineExecutor(LongSupplier clockMs) {
+    InlineExecutor(LongSupplier clockMs, ElectionTimer election, FailureLatch latch) {
         this.clockMs = clockMs;
+        this.election = election;
+        this.latch = latch;
     }
 
     @Override
     public void execute(Runnable task) {
-        task.run();
+        latch.run(() -> TaskBodies.run(task));
     }
 
     @Override
@@ -34,7 +39,11 @@ final class InlineExecutor implements RaftNodeExecutor {
 
     @Override
     public void schedule(Runnable task, long delay, TimeUnit unit) {
-        tasks.add(new Task(clockMs.getAsLong() + unit.toMillis(delay), sequence++, task));
+        if (task instanceof LeaderElectionTimeoutTask) {
+            election.begin(task);
+        } else {
+            tasks.add(new Task(clockMs.getAsLong() + unit.toMillis(delay), sequence++, task));
+        }
     }
 
     boolean hasDueTask() {
@@ -42,10 +51,15 @@ final class InlineExecutor implements RaftNodeExecutor {
     }
 
     void runNext() {
-        tasks.remove().action().run();
+        execute(
+                election.deadlineMs() == nextDeadlineMs()
+                        ? election.expire()
+                        : tasks.remove().action());
     }
 
     long nextDeadlineMs() {
-        return tasks.isEmpty() ? Long.MAX_VALUE : tasks.element().dueMs();
+        return Math.min(
+                election.deadlineMs(),
+                tasks.isEmpty() ? Long.MAX_VALUE : tasks.element().dueMs());
     }
 }

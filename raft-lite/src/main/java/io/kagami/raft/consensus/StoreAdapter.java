@@ -11,6 +11,7 @@ import io.microraft.model.persistence.RaftEndpointPersistentState;
 import io.microraft.model.persistence.RaftTermPersistentState;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * MicroRaft's store on top of a {@link RaftStore}. Every write waits for the next flush, which precedes every message, so a new term
@@ -22,12 +23,15 @@ final class StoreAdapter implements io.microraft.persistence.RaftStore {
 
     private final RaftStore store;
     private final FailureLatch latch;
+    private final LongSupplier clockMs;
     private final List<Entry> unflushed = new ArrayList<>();
     private long truncateFrom = NO_TRUNCATION;
     private HardState hardState;
     private boolean hardStateChanged;
+    private long hardStateFlushMs;
 
-    StoreAdapter(RaftStore store, HardState hardState, FailureLatch latch) {
+    StoreAdapter(RaftStore store, HardState hardState, FailureLatch latch, LongSupplier clockMs) {
+        this.clockMs = clockMs;
         this.store = store;
         this.hardState = hardState;
         this.latch = latch;
@@ -35,6 +39,11 @@ final class StoreAdapter implements io.microraft.persistence.RaftStore {
 
     HardState hardState() {
         return hardState;
+    }
+
+    /** How long the last write of the term and the vote took. */
+    long hardStateFlushMs() {
+        return hardStateFlushMs;
     }
 
     void saveSnapshot(Snapshot snapshot) {
@@ -71,7 +80,9 @@ final class StoreAdapter implements io.microraft.persistence.RaftStore {
     public void flush() {
         latch.run(() -> {
             if (hardStateChanged) {
+                long startMs = clockMs.getAsLong();
                 store.saveHardState(hardState);
+                hardStateFlushMs = clockMs.getAsLong() - startMs;
                 hardStateChanged = false;
             }
             if (truncateFrom != NO_TRUNCATION) {

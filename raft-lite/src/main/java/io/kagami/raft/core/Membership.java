@@ -59,6 +59,11 @@ public record Membership(long index, List<Member> voters, List<Member> learners)
         return learners.stream().filter(learner -> learner.node().sameAs(node)).findFirst();
     }
 
+    /** More than one only while a node replaces its former directory. */
+    public List<Member> withId(int nodeId) {
+        return members().filter(member -> member.node().id() == nodeId).toList();
+    }
+
     public boolean isSoleVoter(Node node) {
         return voters.size() == 1 && voters.get(0).node().sameAs(node);
     }

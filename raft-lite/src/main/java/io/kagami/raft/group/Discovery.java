@@ -90,7 +90,10 @@ public final class Discovery {
                 + (silent.isEmpty()
                         ? ", which are electing one. If this persists, check the network between them."
                         : ", and there is no response from " + names(silent)
-                                + ". Start the missing voters with their data directories, or restore the network.");
+                                + ". Start the missing voters with their metadata directories, or restore the network. A node whose"
+                                + " directory was emptied or rolled back cannot vote until the others have a leader. If a"
+                                + " majority of the voters is lost permanently, stop the remaining nodes and run"
+                                + " kagami storage recover on one of them.");
     }
 
     /** An observer stores only the founders, which may all have been removed since, so it needs a configured address. */
@@ -109,7 +112,8 @@ public final class Discovery {
         return addresses;
     }
 
-    private void remember(String address) {
+    /** Adds an address to those that are probed. */
+    public void remember(String address) {
         reported.remove(address);
         reported.add(address);
         if (reported.size() > REPORTED_ADDRESSES_MAX) {

@@ -48,7 +48,11 @@ public final class Founding {
             return;
         }
         String objection = "";
-        if (!status.foundingList().equals(list())) {
+        if (status.foundingList().isEmpty()) {
+            objection = "A new cluster is not founded, because " + Links.name(sender)
+                    + " waits to join an existing one. Give every listed node the controller role and the same"
+                    + " controller.quorum.voters. If that node has logs but no metadata, see its /health/ready.";
+        } else if (!status.foundingList().equals(list())) {
             objection = "The founding voters of " + Links.name(sender) + " are " + status.foundingList()
                     + ", but this node's are " + list()
                     + ". Give every listed node the controller role and the same controller.quorum.voters.";

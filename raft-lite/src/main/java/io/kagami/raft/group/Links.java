@@ -1,6 +1,7 @@
 package io.kagami.raft.group;
 
 import io.kagami.raft.Node;
+import io.kagami.raft.Quorum;
 import io.kagami.raft.RaftConfig;
 import io.kagami.raft.Transport;
 import io.kagami.raft.wire.Envelope;
@@ -13,9 +14,6 @@ import java.util.function.LongSupplier;
 
 /** Sends messages to other nodes, and knows their addresses and when each was last heard. */
 public final class Links {
-    /** A node that has been silent for longer is taken to be down. */
-    private static final long LIVE_MS = 3000;
-
     private static final int NODES_MAX = 4096;
 
     private record Contact(String address, long heardMs) {}
@@ -27,6 +25,7 @@ public final class Links {
     private final Map<Node, Contact> contacts = new LinkedHashMap<>();
 
     private UUID groupId;
+    private long listeningSinceMs;
 
     public Links(RaftConfig config, Transport transport, LongSupplier clockMs) {
         this.config = config;
@@ -83,7 +82,17 @@ public final class Links {
 
     public boolean live(Node node) {
         long silentMs = silentMs(node);
-        return silentMs >= 0 && silentMs < LIVE_MS;
+        return silentMs >= 0 && silentMs < Quorum.Peer.DOWN_AFTER_MS;
+    }
+
+    /** Unlike the opposite of {@link #live}, false while this node has not been listening for long enough to tell. */
+    public boolean down(Node node) {
+        return !live(node) && clockMs.getAsLong() - listeningSinceMs >= Quorum.Peer.DOWN_AFTER_MS;
+    }
+
+    /** This node has become a member, which hears from every other running member. */
+    public void listen() {
+        listeningSinceMs = clockMs.getAsLong();
     }
 
     public void send(Node target, Message message) {

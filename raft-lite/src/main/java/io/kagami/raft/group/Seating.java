@@ -11,6 +11,7 @@ import io.kagami.raft.core.Membership;
 import io.kagami.raft.core.Snapshot;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /** Makes each change of a node's place in its group durable. Every method returns what the store holds afterwards. */
 public final class Seating {
@@ -35,7 +36,8 @@ public final class Seating {
             throw new StoreFault(
                     "The metadata log belongs to node " + seat.owner().id() + " with the directory id "
                             + seat.owner().directoryId() + ", not to node " + self.id() + " with " + self.directoryId()
-                            + ". Correct node.id or metadata.log.dir, or restore meta.properties.");
+                            + ". Correct node.id or metadata.log.dir. If the directory is a copy of another node's, empty it:"
+                            + " a node of a cluster then rejoins by itself.");
         }
         Optional<Snapshot> snapshot = stored.snapshot()
                 .map(s -> s.membership() != null ? s : new Snapshot(s.index(), s.term(), seat.founders(), s.state()));
@@ -62,6 +64,13 @@ public final class Seating {
     public Stored dismiss(HardState state) {
         Seat seat = new Seat(self, state.seat().founders(), state.seat().generation(), false);
         return save(state.withSeat(seat), Optional.empty());
+    }
+
+    /** A node whose store was rolled back becomes an observer under a new directory id. One atomic write changes both. */
+    public void retire(HardState state, UUID newDirectoryId) {
+        Node successor = new Node(self.id(), newDirectoryId, self.address());
+        store.saveHardState(
+                HardState.INITIAL.withSeat(new Seat(successor, state.seat().founders(), Seat.NEVER, false)));
     }
 
     private Stored save(HardState state, Optional<Snapshot> snapshot) {

@@ -15,13 +15,11 @@ import java.util.function.LongSupplier;
 
 /**
  * Adds and removes voters, one at a time. A new voter is a learner until it has caught up; a leader removes every learner that it is
- * not about to promote. A leader that is to be removed hands over the leadership and asks its successor to remove it.
+ * not about to promote, except for {@link Replacements}, which advance while no other change is open. A leader that is to be removed hands over the leadership and asks its successor to remove it.
  */
 public final class VoterChanges {
     private static final long TIMEOUT_MS = 20_000;
     private static final long LEAVE_PERIOD_MS = 300;
-    /** A learner has caught up when it lacks no more committed entries than this. */
-    private static final long LAG_ENTRIES_MAX = 100;
 
     private static final class Change {
         private final boolean add;
@@ -44,12 +42,20 @@ public final class VoterChanges {
     private final Node self;
     private final AppliedLog applied;
     private final Handover handover;
+    private final Replacements replacements;
     private final Links links;
     private final LongSupplier clockMs;
     private Change change;
     private long leaveAtMs;
 
-    public VoterChanges(Node self, AppliedLog applied, Handover handover, Links links, LongSupplier clockMs) {
+    public VoterChanges(
+            Node self,
+            AppliedLog applied,
+            Handover handover,
+            Replacements replacements,
+            Links links,
+            LongSupplier clockMs) {
+        this.replacements = replacements;
         this.self = self;
         this.applied = applied;
         this.handover = handover;
@@ -101,6 +107,7 @@ public final class VoterChanges {
         membership.voters().forEach(voter -> feed.forget(voter.node()));
         Optional<Member> abandoned = membership.learners().stream()
                 .filter(learner -> change == null || !change.add || !change.node.sameAs(learner.node()))
+                .filter(learner -> !Replacements.includes(learner, membership))
                 .findFirst();
         if (abandoned.isPresent()) {
             leader.change(Step.REMOVE, abandoned.get());
@@ -108,6 +115,8 @@ public final class VoterChanges {
             handover.begin();
         } else if (change != null && !change.submitted && change.term == leader.term()) {
             advance(leader, membership);
+        } else if (change == null) {
+            replacements.advance(leader, feed);
         }
     }
 
@@ -127,7 +136,9 @@ public final class VoterChanges {
         if (change == null) {
             return;
         }
-        if (applied.membership().voter(change.node).isPresent() == change.add) {
+        Membership membership = applied.membership();
+        boolean voter = membership.voter(change.node).isPresent();
+        if (change.add ? voter : !voter && membership.learner(change.node).isEmpty()) {
             take().outcome.complete(null);
         } else if (clockMs.getAsLong() >= change.deadlineMs) {
             String goal = change.add ? " did not catch up and become a voter" : " was not removed";
@@ -148,13 +159,24 @@ public final class VoterChanges {
 
     private void advance(Consensus leader, Membership membership) {
         if (!change.add) {
-            membership.voter(change.node).ifPresent(voter -> submit(leader, Step.REMOVE, voter));
+            // A learner with the same id would otherwise take the seat that the operator has given up.
+            Optional<Member> successor = membership.learners().stream()
+                    .filter(learner -> learner.node().id() == change.node.id()
+                            && !learner.node().sameAs(change.node))
+                    .findFirst();
+            if (successor.isPresent()) {
+                leader.change(Step.REMOVE, successor.get());
+            } else {
+                membership
+                        .voter(change.node)
+                        .or(() -> membership.learner(change.node))
+                        .ifPresent(member -> submit(leader, Step.REMOVE, member));
+            }
             return;
         }
         Optional<Member> learner = membership.learner(change.node);
         if (learner.isPresent()) {
-            long needed = Math.max(learner.get().generation(), leader.commitIndex() - LAG_ENTRIES_MAX);
-            if (leader.matchIndex(learner.get()) >= needed && links.live(change.node)) {
+            if (VoterRules.caughtUp(learner.get(), leader, links)) {
                 submit(leader, Step.PROMOTE, learner.get());
             }
         } else {

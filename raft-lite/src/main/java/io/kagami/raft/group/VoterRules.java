@@ -4,6 +4,7 @@ import io.kagami.raft.Node;
 import io.kagami.raft.ProposalFailed;
 import io.kagami.raft.ProposalFailed.Reason;
 import io.kagami.raft.Quorum;
+import io.kagami.raft.consensus.Consensus;
 import io.kagami.raft.core.Member;
 import io.kagami.raft.core.Membership;
 import java.util.List;
@@ -12,6 +13,8 @@ import java.util.UUID;
 /** Finds the node that a voter change names. A change that is not allowed causes a {@link ProposalFailed} with the reason REFUSED. */
 final class VoterRules {
     private static final UUID ANY_DIRECTORY = new UUID(0, 0);
+    /** A learner has caught up when it lacks no more committed entries than this. */
+    private static final long LAG_ENTRIES_MAX = 100;
 
     private VoterRules() {}
 
@@ -21,7 +24,8 @@ final class VoterRules {
                     + " Restart it with controller.listener.names.");
         }
         if (membership.voters().stream().anyMatch(voter -> voter.node().id() == id)) {
-            throw refused("Node " + id + " is already a voter. To replace its directory, remove the voter first.");
+            throw refused("Node " + id
+                    + " is already a voter. A controller with a new directory replaces its former voter by itself.");
         }
         List<Node> candidates = feed.observers().stream()
                 .map(Quorum.Peer::node)
@@ -43,11 +47,15 @@ final class VoterRules {
     }
 
     static Member toRemove(int id, UUID directoryId, Membership membership, Links links) {
-        Member member = membership.voters().stream()
+        Member member = membership
+                .members()
                 .filter(voter -> matches(voter.node(), id, directoryId))
                 .findFirst()
                 .orElseThrow(() -> refused("Node " + id + " is not a voter" + withDirectory(directoryId)
                         + ". Describe the quorum to see its voters."));
+        if (membership.voter(member.node()).isEmpty()) {
+            return member;
+        }
         if (membership.voters().size() == 1) {
             throw refused("Node " + id + " is the last voter. Add another voter first.");
         }
@@ -63,6 +71,11 @@ final class VoterRules {
                 .filter(voter -> !voter.sameAs(removed) && links.live(voter.node()))
                 .count();
         return 2 * live > membership.voters().size() - 1;
+    }
+
+    static boolean caughtUp(Member learner, Consensus leader, Links links) {
+        long needed = Math.max(learner.generation(), leader.commitIndex() - LAG_ENTRIES_MAX);
+        return leader.matchIndex(learner) >= needed && links.live(learner.node());
     }
 
     static ProposalFailed refused(String message) {

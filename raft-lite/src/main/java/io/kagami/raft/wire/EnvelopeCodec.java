@@ -4,7 +4,9 @@ import io.kagami.raft.consensus.ConsensusMessage;
 import io.kagami.raft.core.Decoder;
 import io.kagami.raft.core.Encoder;
 import io.kagami.raft.core.Entry;
+import io.kagami.raft.core.Member;
 import io.kagami.raft.core.Membership;
+import io.kagami.raft.core.Progress;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.TreeMap;
@@ -21,6 +23,7 @@ public final class EnvelopeCodec {
     private static final int CHUNK = 5;
     private static final int FORWARD = 6;
     private static final int LEAVE = 7;
+    private static final int PROGRESS_REPORT = 8;
 
     private EnvelopeCodec() {}
 
@@ -53,6 +56,11 @@ public final class EnvelopeCodec {
         } else if (message instanceof Message.Forward m) {
             out.int8(FORWARD).int64(m.term()).int64(m.session());
             out.int64(m.oldestNumber()).int64(m.firstNumber()).list(m.commands(), (bytes, to) -> to.bytes(bytes));
+        } else if (message instanceof Message.ProgressReport m) {
+            writeProbe(m.probe(), out.int8(PROGRESS_REPORT));
+            m.sender().write(out);
+            out.optional(m.requester(), Progress::write).int64(m.membershipIndex());
+            out.optional(m.pairedWith(), Member::write);
         } else {
             out.int8(LEAVE).int64(((Message.Leave) message).generation());
         }
@@ -91,6 +99,13 @@ public final class EnvelopeCodec {
             case FORWARD ->
                 new Message.Forward(in.term(), in.int64(), in.natural(), in.natural(), in.list(Decoder::bytes));
             case LEAVE -> new Message.Leave(in.natural());
+            case PROGRESS_REPORT ->
+                new Message.ProgressReport(
+                        readProbe(in),
+                        Progress.read(in),
+                        in.optional(Progress::read),
+                        in.natural(),
+                        in.optional(Member::read));
             default -> throw new Decoder.Malformed("unknown message type " + type);
         };
     }

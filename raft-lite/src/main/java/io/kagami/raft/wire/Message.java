@@ -3,7 +3,9 @@ package io.kagami.raft.wire;
 import io.kagami.raft.Node;
 import io.kagami.raft.consensus.ConsensusMessage;
 import io.kagami.raft.core.Entry;
+import io.kagami.raft.core.Member;
 import io.kagami.raft.core.Membership;
+import io.kagami.raft.core.Progress;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +16,28 @@ public sealed interface Message {
     record Replication(ConsensusMessage message) implements Message {}
 
     /** Asks for a {@link Status}. The fields are echoed, so that the sender can tell how old the response is. */
-    record Probe(long session, long sentMs) implements Message {}
+    record Probe(long session, long sentMs) implements Message {
+        private static final long PROGRESS_SESSION = 0x4B52_5052_4F47_5253L;
+
+        /** Asks a member for a {@link ProgressReport}. Releases without that message read an ordinary probe, and respond with their status. */
+        public static Probe forProgress(long nonce) {
+            return new Probe(PROGRESS_SESSION, nonce);
+        }
+
+        public boolean asksForProgress() {
+            return session == PROGRESS_SESSION;
+        }
+    }
+
+    /**
+     * A member's response to {@link Probe#forProgress}.
+     *
+     * @param requester the furthest progress that the sender has seen of the requester; null if it has seen none
+     * @param membershipIndex of the last membership that the sender has applied
+     * @param pairedWith the other voter, if the sender is one of exactly two; otherwise null
+     */
+    record ProgressReport(Probe probe, Progress sender, Progress requester, long membershipIndex, Member pairedWith)
+            implements Message {}
 
     /**
      * What a node knows about its group.

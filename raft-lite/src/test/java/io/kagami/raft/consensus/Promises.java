@@ -30,6 +30,20 @@ public final class Promises {
         return message.body() instanceof AppendEntriesSuccessResponse;
     }
 
+    /** The same acknowledgement, but for another index. */
+    public static ConsensusMessage acknowledging(ConsensusMessage message, long index) {
+        return new ConsensusMessage(
+                message.target(),
+                index,
+                Models.FACTORY
+                        .createAppendEntriesSuccessResponseBuilder()
+                        .setGroupId(Models.GROUP)
+                        .setSender(message.body().getSender())
+                        .setTerm(message.body().getTerm())
+                        .setLastLogIndex(index)
+                        .build());
+    }
+
     public static boolean carriesLaterChunk(ConsensusMessage message) {
         return message.body() instanceof InstallSnapshotRequest request
                 && request.getSnapshotChunk() != null

@@ -10,6 +10,7 @@ import io.kagami.protocol.Causes;
 import io.kagami.protocol.Request;
 import io.kagami.raft.Quorum;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -143,7 +144,7 @@ public final class QuorumHandler {
         return changeVoters(
                 body,
                 body.clusterId(),
-                quorum -> isVoter(quorum, body.voterId(), body.voterDirectoryId())
+                quorum -> contains(quorum.voters(), body.voterId(), body.voterDirectoryId())
                         ? refuse(Errors.DUPLICATE_VOTER, "Node " + body.voterId() + " is already a voter.")
                         : outcome(cluster.addVoter(body.voterId(), body.voterDirectoryId())),
                 result -> new AddRaftVoterResponseData()
@@ -156,7 +157,8 @@ public final class QuorumHandler {
         return changeVoters(
                 body,
                 body.clusterId(),
-                quorum -> isVoter(quorum, body.voterId(), body.voterDirectoryId())
+                quorum -> contains(quorum.voters(), body.voterId(), body.voterDirectoryId())
+                                || contains(quorum.learners(), body.voterId(), body.voterDirectoryId())
                         ? outcome(cluster.removeVoter(body.voterId(), body.voterDirectoryId()))
                         : refuse(
                                 Errors.VOTER_NOT_FOUND,
@@ -182,8 +184,8 @@ public final class QuorumHandler {
     }
 
     /** A zero directory id matches any. */
-    private static boolean isVoter(Quorum quorum, int id, Uuid directoryId) {
-        return quorum.voters().stream()
+    private static boolean contains(List<Quorum.Peer> members, int id, Uuid directoryId) {
+        return members.stream()
                 .anyMatch(voter -> voter.node().id() == id
                         && (directoryId.equals(Uuid.ZERO_UUID)
                                 || directoryId.equals(QuorumDescription.directoryId(voter))));

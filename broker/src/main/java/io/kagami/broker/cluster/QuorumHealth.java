@@ -1,0 +1,91 @@
+package io.kagami.broker.cluster;
+
+import io.kagami.broker.core.cluster.BrokerImage;
+import io.kagami.broker.core.cluster.Brokers;
+import io.kagami.raft.Node;
+import io.kagami.raft.Quorum;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Which voters of the metadata quorum cannot vote, as one node sees it.
+ *
+ * @param voters how many voters the quorum counts
+ * @param replacing nodes that run with another metadata directory than their voter, or are about to become voters
+ * @param down voters that do not respond
+ * @param available how many of the voters can vote
+ */
+public record QuorumHealth(int voters, SortedSet<Integer> replacing, SortedSet<Integer> down, int available) {
+    public static QuorumHealth of(Quorum quorum, Brokers brokers) {
+        SortedSet<Integer> replacing = new TreeSet<>();
+        SortedSet<Integer> down = new TreeSet<>();
+        int available = 0;
+        for (Quorum.Peer voter : quorum.voters()) {
+            Node node = voter.node();
+            Optional<BrokerImage> registered = brokers.node(node.id());
+            boolean sameDirectory = registered
+                    .map(holder -> RaftCluster.toJava(holder.registration().directoryId())
+                            .equals(node.directoryId()))
+                    .orElse(true);
+            // An observer hears only from the leader, so it relies on the controller's sessions.
+            boolean responds = quorum.voter() || node.id() == quorum.leaderId()
+                    ? voter.silentMs() >= 0 && voter.silentMs() < Quorum.Peer.DOWN_AFTER_MS
+                    : sameDirectory
+                            && registered.filter(holder -> !holder.fenced()).isPresent();
+            if (responds) {
+                available++;
+            } else {
+                (sameDirectory ? down : replacing).add(node.id());
+            }
+        }
+        quorum.learners().forEach(learner -> replacing.add(learner.node().id()));
+        down.removeAll(replacing);
+        return new QuorumHealth(quorum.voters().size(), replacing, down, available);
+    }
+
+    /** The nodes that should vote and cannot. */
+    public int unavailable() {
+        return replacing.size() + down.size();
+    }
+
+    /** How many more voters may fail before the quorum is lost; negative if it is lost. */
+    public int failuresTolerated() {
+        return available - (voters / 2 + 1);
+    }
+
+    /** The cause and the remedy of each condition; empty if every voter can vote. */
+    public List<String> troubles() {
+        String margin = failuresTolerated() > 0
+                ? "the metadata quorum tolerates only " + failuresTolerated() + " more failed voter(s): "
+                : "the metadata quorum tolerates no further failure: ";
+        List<String> troubles = new ArrayList<>();
+        if (!replacing.isEmpty()) {
+            troubles.add(
+                    margin + nodes(replacing) + " cannot vote yet with a new metadata directory. A running controller"
+                            + " becomes a voter by itself; stop no other voter until then. If this persists, check that the node"
+                            + " runs with the controller role, and that all voters run this release.");
+        }
+        if (!down.isEmpty()) {
+            troubles.add(margin + "there is no response from the voter on " + nodes(down)
+                    + ". Start it, with an empty metadata directory if its disk is lost.");
+        }
+        return troubles;
+    }
+
+    /** As {@link #troubles}, and also whether a cluster has too few voters to survive the loss of any one node. */
+    public List<String> failoverRisks(Brokers brokers) {
+        if (unavailable() == 0 && failuresTolerated() == 0 && brokers.nodes().size() > 1) {
+            return List.of("the metadata quorum has only " + voters + " voter(s), so the loss of one blocks a failover."
+                    + " Grow it to three with kafka-metadata-quorum.sh add-controller.");
+        }
+        return troubles();
+    }
+
+    private static String nodes(SortedSet<Integer> ids) {
+        return ids.stream().map(id -> "node " + id).collect(Collectors.joining(", "));
+    }
+}
