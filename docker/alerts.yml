@@ -79,6 +79,15 @@ groups:
           summary: "The cluster has {{ $value }} active controllers instead of one."
           remedy: "Start a majority of the voters, and check the network between their controller listeners."
 
+      - alert: KagamiVoterUnavailable
+        expr: max by (job) (kagami_raft_unavailable_voters) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} voters of the metadata quorum are down, or cannot vote yet with a new metadata directory."
+          remedy: "Stop no other voter. /health/ready names the nodes: start them, with an empty metadata directory if the disk is lost."
+
       - alert: KagamiPartitionsOffline
         expr: max by (job) (kagami_offline_partitions) > 0
         for: 1m

@@ -16,6 +16,7 @@ tests:
       - {series: 'kagami_mirror_retention_gaps_total{job="kagami", mirror="m"}', values: 0 0 1x20}
       - {series: 'up{job="kagami"}', values: 1 1 0x20}
       - {series: 'kagami_active_controller{job="kagami"}', values: 1 1 0x20}
+      - {series: 'kagami_raft_unavailable_voters{job="kagami"}', values: 0 0 1x20}
       - {series: 'kagami_offline_partitions{job="kagami"}', values: 0 0 1x20}
       - {series: 'kagami_under_min_isr_partitions{job="kagami"}', values: 0 0 1x20}
       - {series: 'kagami_under_replicated_partitions{job="kagami"}', values: 0 0 1x20}
@@ -54,6 +55,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="KagamiMirrorBehind"}', value: 1}
           - {labels: '{alertname="KagamiMirrorStalled"}', value: 1}
+          - {labels: '{alertname="KagamiVoterUnavailable"}', value: 1}
           - {labels: '{alertname="KagamiMirrorSyncStale"}', value: 1}
           - {labels: '{alertname="KagamiDiskSpaceLow"}', value: 1}
           - {labels: '{alertname="KagamiListenerCertificateExpiring"}', value: 1}

@@ -96,10 +96,6 @@ class ClusterIT {
         cluster.node(id).start();
         Uuid fresh = cluster.directoryId(id);
         assertThat(fresh).isNotEqualTo(lost);
-        assertThat(cluster.voters()).containsEntry(id, lost);
-
-        Fill.get(cluster.admin().removeRaftVoter(id, lost).all());
-        cluster.addVoter(id);
         Eventually.succeeds(SOON, () -> assertThat(cluster.voters()).hasSize(3).containsEntry(id, fresh));
         verify();
     }

@@ -20,6 +20,10 @@ import java.util.stream.Collectors;
  * @param available how many of the voters can vote
  */
 public record QuorumHealth(int voters, SortedSet<Integer> replacing, SortedSet<Integer> down, int available) {
+    public static QuorumHealth of(Cluster cluster) {
+        return of(cluster.quorum(), cluster.image().brokers());
+    }
+
     public static QuorumHealth of(Quorum quorum, Brokers brokers) {
         SortedSet<Integer> replacing = new TreeSet<>();
         SortedSet<Integer> down = new TreeSet<>();
@@ -32,7 +36,7 @@ public record QuorumHealth(int voters, SortedSet<Integer> replacing, SortedSet<I
                             .equals(node.directoryId()))
                     .orElse(true);
             // An observer hears only from the leader, so it relies on the controller's sessions.
-            boolean responds = quorum.voter() || node.id() == quorum.leaderId()
+            boolean responds = (quorum.voter() || node.id() == quorum.leaderId())
                     ? voter.silentMs() >= 0 && voter.silentMs() < Quorum.Peer.DOWN_AFTER_MS
                     : sameDirectory
                             && registered.filter(holder -> !holder.fenced()).isPresent();
@@ -59,9 +63,11 @@ public record QuorumHealth(int voters, SortedSet<Integer> replacing, SortedSet<I
 
     /** The cause and the remedy of each condition; empty if every voter can vote. */
     public List<String> troubles() {
-        String margin = failuresTolerated() > 0
-                ? "the metadata quorum tolerates only " + failuresTolerated() + " more failed voter(s): "
-                : "the metadata quorum tolerates no further failure: ";
+        String margin = failuresTolerated() < 0
+                ? "the metadata quorum lacks a majority: "
+                : failuresTolerated() == 0
+                        ? "the metadata quorum tolerates no further failure: "
+                        : "the metadata quorum is degraded: ";
         List<String> troubles = new ArrayList<>();
         if (!replacing.isEmpty()) {
             troubles.add(
@@ -79,7 +85,8 @@ public record QuorumHealth(int voters, SortedSet<Integer> replacing, SortedSet<I
     /** As {@link #troubles}, and also whether a cluster has too few voters to survive the loss of any one node. */
     public List<String> failoverRisks(Brokers brokers) {
         if (unavailable() == 0 && failuresTolerated() == 0 && brokers.nodes().size() > 1) {
-            return List.of("the metadata quorum has only " + voters + " voter(s), so the loss of one blocks a failover."
+            return List.of("the metadata quorum has only " + voters + (voters == 1 ? " voter" : " voters")
+                    + ", so the loss of one node can block a failover."
                     + " Grow it to three with kafka-metadata-quorum.sh add-controller.");
         }
         return troubles();

@@ -44,6 +44,24 @@ enum BrokerKey {
             any(ConfigDef.Type.LIST),
             Update.READ_ONLY,
             "Controller listeners of an existing cluster that this node joins, as comma-separated host:port. The node's own address is skipped."),
+    QUORUM_ELECTION_TIMEOUT(
+            "controller.quorum.election.timeout.ms",
+            "300",
+            ints(1),
+            Update.READ_ONLY,
+            "How long a candidate for the leadership of the metadata quorum waits for votes after it has flushed its own. The duration of that flush and a random delay are added."),
+    QUORUM_ELECTION_BACKOFF(
+            "controller.quorum.election.backoff.max.ms",
+            "2000",
+            ints(0),
+            Update.READ_ONLY,
+            "The election timeout doubles with each failed election, up to this value."),
+    QUORUM_FETCH_TIMEOUT(
+            "controller.quorum.fetch.timeout.ms",
+            "2000",
+            ints(0),
+            Update.READ_ONLY,
+            "Silence after which the voters replace the leader of the metadata quorum, and a leader without a majority resigns. Rounded up to whole seconds, and to at least 2."),
     CONTROLLER_LISTENERS(
             "controller.listener.names",
             "",

@@ -3,6 +3,7 @@ package io.kagami.broker.config;
 import io.kagami.broker.BrokerConfig.HostPort;
 import io.kagami.broker.BrokerConfig.Listener;
 import io.kagami.broker.ConfigFault;
+import io.kagami.raft.RaftConfig;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -325,7 +326,11 @@ final class ClusterConfigReader {
                 integer(BrokerKey.TRANSACTION_REPLICAS),
                 integer(BrokerKey.MIRROR_STATE_REPLICAS),
                 integer(BrokerKey.MIN_IN_SYNC),
-                bool(BrokerKey.UNCLEAN_ELECTION));
+                bool(BrokerKey.UNCLEAN_ELECTION),
+                new RaftConfig.Timeouts(
+                        integer(BrokerKey.QUORUM_ELECTION_TIMEOUT),
+                        integer(BrokerKey.QUORUM_ELECTION_BACKOFF),
+                        integer(BrokerKey.QUORUM_FETCH_TIMEOUT)));
     }
 
     private int integer(BrokerKey key) {

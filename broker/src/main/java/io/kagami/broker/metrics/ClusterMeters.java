@@ -1,6 +1,7 @@
 package io.kagami.broker.metrics;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.cluster.QuorumHealth;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.micrometer.core.instrument.Gauge;
@@ -34,6 +35,10 @@ public final class ClusterMeters implements MeterBinder {
         gauge(registry, "raft.leader", () -> cluster.quorum().leaderId());
         gauge(registry, "raft.term", () -> cluster.quorum().term());
         gauge(registry, "raft.voters", () -> cluster.quorum().voters().size());
+        gauge(registry, "raft.unavailable.voters", () -> QuorumHealth.of(cluster)
+                .unavailable());
+        gauge(registry, "raft.tolerated.failures", () -> QuorumHealth.of(cluster)
+                .failuresTolerated());
         gauge(registry, "metadata.index", () -> cluster.image().index());
     }
 

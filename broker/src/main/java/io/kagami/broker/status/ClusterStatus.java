@@ -1,6 +1,7 @@
 package io.kagami.broker.status;
 
 import io.kagami.broker.BrokerConfig.HostPort;
+import io.kagami.broker.cluster.QuorumHealth;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionImage;
@@ -61,6 +62,9 @@ public record ClusterStatus(
         listeners.sort(null);
         boolean voter = quorum.voters().stream().anyMatch(peer -> peer.node().id() == id);
         String role = quorum.leaderId() == id ? "leader" : voter ? "voter" : "observer";
+        if (QuorumHealth.of(quorum, image.brokers()).replacing().contains(id)) {
+            role = "observer, not yet a voter";
+        }
         return new Node(
                 id, registration.broker(), node.fenced(), role, listeners, registration.rack(), leaders, replicas);
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.ConfigFault;
+import io.kagami.raft.RaftConfig;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -51,6 +52,14 @@ class ClusterConfigTest {
                         1,
                         false));
         assertThat(config.warnings()).isEmpty();
+    }
+
+    @Test
+    void theTimeoutsOfTheQuorumHaveKafkasKeys() {
+        BrokerConfig config = parse(
+                "controller.quorum.election.timeout.ms=1000; controller.quorum.election.backoff.max.ms=8000",
+                "controller.quorum.fetch.timeout.ms=5000");
+        assertThat(config.cluster().quorumTimeouts()).isEqualTo(new RaftConfig.Timeouts(1000, 8000, 5000));
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.kagami.broker.api.mirrors;
 
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.cluster.QuorumHealth;
 import io.kagami.broker.core.cluster.ClusterRules;
 import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.broker.net.ErrorResponses;
@@ -133,6 +134,10 @@ public final class InspectionHandler {
             if (!cluster.quorum().problem().isEmpty()) {
                 findings.add(new MirrorFinding(
                         Severity.ERROR, "REPLICAS", null, cluster.quorum().problem()));
+            } else {
+                QuorumHealth.of(cluster)
+                        .failoverRisks(cluster.image().brokers())
+                        .forEach(risk -> findings.add(new MirrorFinding(Severity.WARNING, "QUORUM", null, risk)));
             }
             Predicate<String> selected = TopicSelector.of(topics.topics(), topics.exclude())::matches;
             FullDisks disks = fullDisks.get();
