@@ -25,6 +25,7 @@ import io.kagami.broker.clean.CleanerLoop;
 import io.kagami.broker.clean.CleanerMeters;
 import io.kagami.broker.clean.RecordRewriter;
 import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.cluster.Rejoin;
 import io.kagami.broker.config.DynamicBrokerConfig;
 import io.kagami.broker.config.PeerConfig;
 import io.kagami.broker.config.StatusPageAccess;
@@ -187,13 +188,18 @@ public final class Broker implements AutoCloseable {
         startNetwork();
         cluster = begun(
                 "metadata",
-                RaftCluster.start(
+                Rejoin.start(
                         config.metadataDir(),
                         config.nodeId(),
-                        config.clusterId(),
-                        clock,
                         failure -> fatal.accept("the metadata log failed", failure),
-                        new ControllerLink(config.cluster(), network, id -> clusterId = id, missing::set)));
+                        onFailure -> RaftCluster.start(
+                                config.metadataDir(),
+                                config.nodeId(),
+                                config.clusterId(),
+                                clock,
+                                onFailure,
+                                new ControllerLink(config.cluster(), network, id -> clusterId = id, missing::set))));
+        network.recoveredAt(cluster.image().incidents().recoveryIndex());
         live.adopt(cluster.image());
         new ClusterMeters(cluster).bindTo(registry);
         Clocks clocks = clocks();

@@ -146,6 +146,33 @@ class FormatVersionsIT {
     }
 
     @Test
+    @FullTier
+    void aClusterOfVersion5IsRecoveredWithoutHavingBeenOpened() throws IOException {
+        try (KagamiCluster cluster = KagamiCluster.stopped("format-5-recovered", 3, Map.of())) {
+            unzip(5, "node1", cluster.node(1));
+            unzip(5, "node3", cluster.node(3));
+            Cli.kagami(
+                            "storage",
+                            "recover",
+                            "--config",
+                            cluster.node(1).configFile().toString(),
+                            "--survivors",
+                            "3",
+                            "--yes")
+                    .ok();
+            cluster.node(1).start();
+            cluster.node(3).start();
+            cluster.awaitInSync();
+            cluster.assertReplicasIdentical();
+            cluster.node(1)
+                    .mirrors("--stop", "--mirror", "dr", "--topics", "restarted", "--force")
+                    .ok();
+            Fill.one(cluster.node(1).bootstrap(), "restarted");
+            assertThat(values(cluster.node(3), "restarted", "read_committed")).containsExactly("a", "b", "c", "served");
+        }
+    }
+
+    @Test
     void version6KeepsWhatTheStartPositionLeftOut() throws IOException {
         try (KagamiProcess kagami = open(6, "latest");
                 Operator operator = new Operator(kagami)) {

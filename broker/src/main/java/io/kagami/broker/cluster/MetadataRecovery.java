@@ -8,7 +8,6 @@ import io.kagami.raft.FileRaftStore;
 import io.kagami.raft.Node;
 import io.kagami.raft.QuorumRecovery;
 import io.kagami.raft.StoreFault;
-import io.kagami.raft.Superseded;
 import io.kagami.raft.core.Member;
 import io.kagami.raft.core.Membership;
 import io.kagami.raft.disk.FileDisk;
@@ -21,13 +20,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
 import org.apache.kafka.common.Uuid;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The metadata directory of a stopped node whose quorum is lost. It stays locked until this is closed, and only {@link #commit} changes it. */
 public final class MetadataRecovery implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(MetadataRecovery.class);
-
     private final Path directory;
     private final FileDisk locked;
     private final QuorumRecovery log;
@@ -116,22 +111,6 @@ public final class MetadataRecovery implements AutoCloseable {
                 new ReservedDisk(locked, () -> directory.toFile().getUsableSpace()))) {
             new QuorumRecovery(store).commit(founders, snapshot);
         }
-    }
-
-    /**
-     * Moves a starting node into the recovered quorum if it was named as a survivor, or if it has never learned its cluster and so has no
-     * data.
-     *
-     * @throws Superseded for any other node
-     */
-    static void rejoin(Path directory, int nodeId, Superseded superseded) {
-        if (!superseded.survivor() && IdentityFile.read(directory, nodeId).clusterId() != null) {
-            throw superseded;
-        }
-        try (FileRaftStore store = FileRaftStore.open(directory)) {
-            new QuorumRecovery(store).rejoin(superseded);
-        }
-        LOG.warn("The cluster was recovered on another node. This node joins the new metadata quorum as an observer");
     }
 
     @Override

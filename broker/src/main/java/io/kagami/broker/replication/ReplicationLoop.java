@@ -262,7 +262,7 @@ public final class ReplicationLoop implements AutoCloseable {
             return;
         }
         reportDueMs = nowMs.getAsLong() + REPORT_EVERY_MS;
-        List<Replica> replicas = image.brokers().singleNode() ? List.of() : partitions.replicas();
+        List<Replica> replicas = image.brokers().singleNode() ? awaitingTruncation() : partitions.replicas();
         BrokerReports.next(image, self, replicas.stream().map(this::describe).toList())
                 .ifPresent(change -> {
                     reporting = true;
@@ -279,6 +279,17 @@ public final class ReplicationLoop implements AutoCloseable {
                         }
                     });
                 });
+    }
+
+    /** A single node has pending truncations only if it was recovered from a larger cluster. */
+    private List<Replica> awaitingTruncation() {
+        if (cluster.image().incidents().recoveryIndex() == 0) {
+            return List.of();
+        }
+        return partitions.replicas().stream()
+                .filter(replica -> replica.mode() != Partition.Mode.OFFLINE
+                        && !replica.role().image().mirroring().pending().isEmpty())
+                .toList();
     }
 
     private LocalReplica describe(Replica replica) {

@@ -56,8 +56,8 @@ final class Descriptions {
                 topics,
                 syncs,
                 mirror.options().retry().maxAttempts(),
-                mirror.ledger().count(mirror.name()).entrySet().stream()
-                        .map(kind -> new MirrorLoss(kind.getKey().name(), kind.getValue()))
+                mirror.ledger().countAll(mirror.name()).entrySet().stream()
+                        .map(kind -> new MirrorLoss(kind.getKey(), kind.getValue()))
                         .toList());
     }
 

@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -129,10 +128,9 @@ final class StopCommands {
         stop.warnOfUnmirrored(result.sourceTopics());
         result.drained()
                 .forEach(topic -> deletedEarlier(topic, result.statuses()).ifPresent(stop::warn));
-        String losses = new TreeMap<>(mirror.ledger().count(mirror.name()))
-                .entrySet().stream()
-                        .map(kind -> kind.getValue() + " " + kind.getKey())
-                        .collect(Collectors.joining(", "));
+        String losses = mirror.ledger().countAll(mirror.name()).entrySet().stream()
+                .map(kind -> kind.getValue() + " " + kind.getKey())
+                .collect(Collectors.joining(", "));
         if (!result.drained().isEmpty() && !losses.isEmpty()) {
             stop.warn("a drain does not undo earlier losses; across all topics of this mirror, the ledger has entries ("
                     + losses + "); see kagami ledger --mirror " + mirror.name());
