@@ -117,7 +117,7 @@ public final class CleanerLoop implements AutoCloseable {
         try {
             long begunMs = clock.millis();
             Compactor compactor = new Compactor(rewriter, withinSpace(log), settings.limits());
-            Cleaned cleaned = log.log().compact(compactor, begunMs, log.bound(), log.loop());
+            Cleaned cleaned = log.log().compact(compactor, begunMs, log.bound(), log.removalBound(), log.loop());
             told(log, cleaned, clock.millis() - begunMs);
             state.done(log, cleaned.kind() == Cleaned.Kind.DONE, clock.millis(), settings.backoffMs());
         } catch (Pace.Stopped e) {

@@ -4,17 +4,22 @@ import io.kagami.broker.core.replication.Divergence;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.PartitionLog;
+import io.kagami.log.Removals;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.errors.CorruptRecordException;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.FetchResponseData.SnapshotId;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The leader's response to a follower's fetch of one partition, and its effect on the follower's log.
  *
  * @param leaderEpoch and {@code fetchOffset} as in the request
- * @param outOfRange the leader's log does not contain the fetch offset
+ * @param outOfRange the leader's log does not contain the fetch offset, or cannot continue this log because of compaction
  * @param diverging null unless the logs diverge
+ * @param removedEnd the end offset of the leader's {@link Removals} if it is above the fetch offset, else -1
  */
 public record LeaderResponse(
         int leaderEpoch,
@@ -23,10 +28,42 @@ public record LeaderResponse(
         EpochEnd diverging,
         ByteBuffer records,
         long highWatermark,
-        long startOffset) {
+        long startOffset,
+        long removedEnd) {
+    /** @param data without an error other than OFFSET_OUT_OF_RANGE */
+    public static LeaderResponse of(int leaderEpoch, long fetchOffset, PartitionData data, ByteBuffer records) {
+        EpochEnd diverging = data.divergingEpoch().epoch() < 0
+                ? null
+                : new EpochEnd(
+                        data.divergingEpoch().epoch(), data.divergingEpoch().endOffset());
+        return new LeaderResponse(
+                leaderEpoch,
+                fetchOffset,
+                data.errorCode() != Errors.NONE.code(),
+                diverging,
+                records,
+                data.highWatermark(),
+                data.logStartOffset(),
+                data.snapshotId().endOffset());
+    }
+
+    /** On the leader. Kafka uses this tagged field only for its metadata log, and followers of earlier versions ignore it. */
+    public static void putRemovals(PartitionData data, long fetchOffset, Removals removals) {
+        if (removals.endOffset() > fetchOffset) {
+            data.setSnapshotId(new SnapshotId().setEndOffset(removals.endOffset()));
+        }
+    }
+
     LeaderResponse withoutRecords() {
         return new LeaderResponse(
-                leaderEpoch, fetchOffset, outOfRange, diverging, ByteBuffer.allocate(0), highWatermark, startOffset);
+                leaderEpoch,
+                fetchOffset,
+                outOfRange,
+                diverging,
+                ByteBuffer.allocate(0),
+                highWatermark,
+                startOffset,
+                removedEnd);
     }
 
     /** On the partition's loop. */
@@ -35,7 +72,7 @@ public record LeaderResponse(
             log.restartAt(startOffset);
             role.replaced(log.view());
         } else if (diverging != null) {
-            log.truncateTo(Divergence.truncationOffset(log.view(), diverging));
+            truncate(log, role);
             role.replaced(log.view());
         } else {
             append(log, role);
@@ -45,6 +82,18 @@ public record LeaderResponse(
             if (start > view.startOffset()) {
                 log.deleteBelow(start);
             }
+        }
+    }
+
+    private void truncate(PartitionLog log, ReplicaRole role) {
+        LogView view = log.view();
+        long offset = Divergence.truncationOffset(view, diverging);
+        long committed = Math.max(role.watermarks(view).high(), view.removals().endOffset());
+        if (offset < committed && log.options().compaction().enabled()) {
+            // After an unclean election, the truncated records may be the reason why compaction removed earlier ones.
+            log.restartAt(startOffset);
+        } else {
+            log.truncateTo(offset);
         }
     }
 
@@ -63,7 +112,7 @@ public record LeaderResponse(
             role.replaced(log.view());
         }
         ByteBuffer whole = records.duplicate().limit(records.position() + walk.validBytes());
-        if (log.appendMirroredUpTo(leaderEpoch, whole).isEmpty()) {
+        if (log.appendReplicated(leaderEpoch, whole, removedEnd).isEmpty()) {
             throw new CorruptRecordException("The leader of " + log.name() + " in epoch " + leaderEpoch
                     + " sent a batch of the later epoch " + walk.maxEpoch());
         }

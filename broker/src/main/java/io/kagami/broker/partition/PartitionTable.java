@@ -581,6 +581,7 @@ public final class PartitionTable implements Partitions {
                         each.toString(),
                         log,
                         () -> cleanBound(each, log),
+                        each.role()::removalBound,
                         each.owner(),
                         () -> onOwner(each, PartitionTable::requireOnline)));
             }

@@ -5,6 +5,7 @@ import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationChange.Failure;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
+import io.kagami.broker.core.replication.CompactionGuard;
 import io.kagami.broker.core.replication.FollowerFetch;
 import io.kagami.broker.core.replication.ReplicaState;
 import io.kagami.broker.core.replication.Watermarks;
@@ -44,6 +45,7 @@ public final class ReplicaRole {
     private final List<Deletion> deletions = new ArrayList<>();
     private final AtomicReference<Failure> unreported = new AtomicReference<>();
     private ReplicaState state;
+    private CompactionGuard guard = new CompactionGuard();
     private volatile PartitionImage image;
     private volatile int minIsr;
     private volatile int tenure = Partition.NOT_LEADER;
@@ -115,6 +117,7 @@ public final class ReplicaRole {
             int nextTenure = next.ledBy(node.id()) ? next.electedEpoch() : Partition.NOT_LEADER;
             if (nextTenure != tenure) {
                 failAll(notLeader(), after);
+                guard = new CompactionGuard();
             }
             if (next.replicas().size() <= 1) {
                 state = null;
@@ -167,6 +170,24 @@ public final class ReplicaRole {
 
     public void onFetch(FollowerFetch fetch) {
         update(replica -> replica.onFetch(fetch, node.nowMs().getAsLong()));
+    }
+
+    /**
+     * See {@link CompactionGuard#mayContinue}.
+     *
+     * @param arrived false when a waiting request is read again
+     */
+    public synchronized boolean admit(FollowerFetch fetch, int lastEpoch, LogView view, boolean arrived) {
+        boolean admitted = guard.mayContinue(fetch, lastEpoch, view);
+        if (admitted && arrived && fetch.leaderEpoch() == image.leaderEpoch()) {
+            guard.onFetch(fetch, view, node.nowMs().getAsLong());
+        }
+        return admitted;
+    }
+
+    /** See {@link CompactionGuard#removalBound}. */
+    synchronized long removalBound() {
+        return guard.removalBound(node.nowMs().getAsLong());
     }
 
     public synchronized Optional<IsrChange> isrChange(Brokers brokers, long lagMaxMs) {

@@ -5,7 +5,6 @@ import io.kagami.broker.partition.LeaderResponse;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.Replica;
 import io.kagami.log.LogView;
-import io.kagami.log.LogView.EpochEnd;
 import io.kagami.mirror.core.FetchSession;
 import io.kagami.mirror.core.FetchSession.Plan;
 import io.kagami.mirror.core.FetchSession.Slot;
@@ -280,20 +279,9 @@ final class ReplicaFetcher {
         if (context.throttle().applies(assignment.replica(), context.self())) {
             context.throttle().spend(records.remaining());
         }
-        EpochEnd diverging = data.divergingEpoch().epoch() < 0
-                ? null
-                : new EpochEnd(
-                        data.divergingEpoch().epoch(), data.divergingEpoch().endOffset());
         return assignment
                 .replica()
-                .replicate(new LeaderResponse(
-                        asked.leaderEpoch(),
-                        asked.offset(),
-                        error != Errors.NONE,
-                        diverging,
-                        records,
-                        data.highWatermark(),
-                        data.logStartOffset()))
+                .replicate(LeaderResponse.of(asked.leaderEpoch(), asked.offset(), data, records))
                 .handle((done, failure) -> {
                     onApplied(id, assignment, failure);
                     return null;

@@ -97,7 +97,8 @@ class CleanerLoopTest {
                             .build(),
                     0);
         }
-        cleanables.add(new Cleanable(topic + "-0", log, () -> Long.MAX_VALUE, Runnable::run, () -> {}));
+        cleanables.add(
+                new Cleanable(topic + "-0", log, () -> Long.MAX_VALUE, () -> Long.MAX_VALUE, Runnable::run, () -> {}));
         return log;
     }
 

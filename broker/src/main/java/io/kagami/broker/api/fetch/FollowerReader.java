@@ -4,6 +4,7 @@ import io.kagami.broker.api.fetch.FetchReader.Found;
 import io.kagami.broker.api.fetch.FetchSessions.Wanted;
 import io.kagami.broker.core.replication.Divergence;
 import io.kagami.broker.core.replication.FollowerFetch;
+import io.kagami.broker.partition.LeaderResponse;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Replica;
 import io.kagami.broker.replication.ReplicationThrottle;
@@ -92,6 +93,8 @@ final class FollowerReader {
         Optional<EpochEnd> diverging = offset < view.startOffset()
                 ? Optional.empty()
                 : Divergence.find(view, offset, wanted.lastFetchedEpoch());
+        FollowerFetch fetch =
+                new FollowerFetch(follower, brokerEpoch, wanted.currentLeaderEpoch(), offset, wanted.startOffset());
         Optional<LogSlice> slice = Optional.empty();
         if (diverging.isPresent()) {
             data.setDivergingEpoch(new EpochEndOffset()
@@ -99,18 +102,36 @@ final class FollowerReader {
                     .setEndOffset(diverging.get().endOffset()));
         } else if (offset < view.startOffset() || offset > view.endOffset()) {
             data.setErrorCode(Errors.OFFSET_OUT_OF_RANGE.code());
+        } else if (!replica.role().admit(fetch, wanted.lastFetchedEpoch(), view, arrived)) {
+            data.setErrorCode(refuse(replica, fetch, view).code());
         } else {
             if (arrived) {
-                replica.role()
-                        .onFetch(new FollowerFetch(
-                                follower, brokerEpoch, wanted.currentLeaderEpoch(), offset, wanted.startOffset()));
+                replica.role().onFetch(fetch);
             }
+            LeaderResponse.putRemovals(data, offset, view.removals());
             slice = slice(replica, view, offset, bytesMax, atLeastOne);
         }
         data.setHighWatermark(replica.watermarks(view).high());
         slice.ifPresent(bytes -> data.setRecords(
                 new SliceRecords(bytes.channel(), bytes.position(), bytes.sizeInBytes(), bytes::close)));
         return new Found(data, replica, slice.map(LogSlice::sizeInBytes).orElse(0), () -> false, view.endOffset());
+    }
+
+    /** A follower of any version responds to OFFSET_OUT_OF_RANGE by emptying its log and fetching from the leader's log start. */
+    private Errors refuse(Replica replica, FollowerFetch fetch, LogView view) {
+        if (replica.role().image().isr().contains(follower)) {
+            // It could be elected with an empty log, so it must first lag and leave the ISR.
+            replica.role().onFetch(fetch);
+            return Errors.REPLICA_NOT_AVAILABLE;
+        }
+        LOG.warn(
+                "Broker {} must copy {} again: its log ends at {}, and compaction has removed tombstones or transaction markers"
+                        + " below offset {}. To avoid such copies, set delete.retention.ms above the longest outage of a broker.",
+                follower,
+                replica,
+                fetch.offset(),
+                view.removals().endOffset());
+        return Errors.OFFSET_OUT_OF_RANGE;
     }
 
     private Optional<LogSlice> slice(Replica replica, LogView view, long offset, int bytesMax, boolean atLeastOne) {
