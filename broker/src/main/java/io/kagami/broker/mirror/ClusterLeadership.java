@@ -8,6 +8,7 @@ import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.MirrorPartition;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
@@ -89,6 +90,13 @@ record ClusterLeadership(Cluster cluster) implements Leadership {
     public String coordinatorRemedy(String mirror) {
         return Leaderless.remedy(
                 shardOf(mirror).stream().toList(), cluster.image().brokers());
+    }
+
+    @Override
+    public String leaderRemedy(Collection<MirrorPartition> partitions) {
+        return Leaderless.remedy(
+                partitions.stream().flatMap(id -> image(id).stream()).toList(),
+                cluster.image().brokers());
     }
 
     @Override

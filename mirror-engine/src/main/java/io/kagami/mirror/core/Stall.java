@@ -15,7 +15,7 @@ public enum Stall {
     LINK_BUSY("the backlogs of other partitions fill the link to the source"),
     REPLICATION("the followers have not replicated the fetched records; check the ISR and min.insync.replicas"),
     NO_DATA("the source returns no usable records for the partition"),
-    NO_LEADER("the destination partition has no leader; start the nodes that have its replicas");
+    NO_LEADER("the destination partition has no leader; /health/ready names the nodes or disks that it waits for");
 
     private final String text;
 

@@ -1,5 +1,6 @@
 package io.kagami.mirror.ports;
 
+import java.util.Collection;
 import java.util.List;
 
 /** Which node does which part of a mirror's work, according to this node's metadata. Any thread, nothing blocks. The defaults describe a single node. */
@@ -53,6 +54,11 @@ public interface Leadership {
 
     /** What an operator can do for a mirror that has no coordinator; empty if nothing is known. */
     default String coordinatorRemedy(String mirror) {
+        return "";
+    }
+
+    /** The same for partitions that have no leader. */
+    default String leaderRemedy(Collection<MirrorPartition> partitions) {
         return "";
     }
 

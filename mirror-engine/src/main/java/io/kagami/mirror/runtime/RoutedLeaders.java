@@ -101,11 +101,17 @@ final class RoutedLeaders implements PartitionLeaders {
         }
         byNode.forEach((node, led) -> mirror.onLoop(
                 node == Leadership.NONE
-                        ? CompletableFuture.<T>failedFuture(
-                                new Refused(Errors.LEADER_NOT_AVAILABLE.code(), "the partition has no leader"))
+                        ? CompletableFuture.<T>failedFuture(noLeader(led))
                         : request.apply(peers.on(node, mirror.name(), timeoutMs), led),
                 value -> collect.accept(new Response<>(node, led, value, null)),
                 failure -> collect.accept(new Response<>(node, led, null, failure))));
+    }
+
+    private Refused noLeader(List<MirrorPartition> partitions) {
+        String remedy = mirror.leadership().leaderRemedy(partitions);
+        return new Refused(
+                Errors.LEADER_NOT_AVAILABLE.code(),
+                "the partition has no leader" + (remedy.isEmpty() ? "" : ". " + remedy));
     }
 
     private static List<At> named(List<MirrorPartition> partitions) {

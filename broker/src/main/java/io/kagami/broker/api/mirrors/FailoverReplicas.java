@@ -1,6 +1,7 @@
 package io.kagami.broker.api.mirrors;
 
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.MissingReplicas;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
@@ -20,6 +21,7 @@ final class FailoverReplicas {
 
     static List<MirrorFinding> check(ClusterImage image, FullDisks disks, String mirror, Predicate<String> selected) {
         List<String> blocked = new ArrayList<>();
+        List<PartitionImage> waiting = new ArrayList<>();
         List<String> full = new ArrayList<>();
         List<String> degraded = new ArrayList<>();
         for (TopicImage topic : image.topics().values()) {
@@ -34,18 +36,20 @@ final class FailoverReplicas {
                             .anyMatch(replica -> !partition.isr().contains(replica) && disks.isFull(replica, id));
                     (partition.isr().size() >= policy.minIsr(partition) ? degraded : onFullDisk ? full : blocked)
                             .add(topic.name() + "-" + number);
+                    if (partition.isr().size() < policy.minIsr(partition) && !onFullDisk) {
+                        waiting.add(partition);
+                    }
                 }
             }
         }
         List<MirrorFinding> findings = new ArrayList<>();
         if (!blocked.isEmpty()) {
-            findings.add(
-                    new MirrorFinding(
-                            Severity.ERROR,
-                            "REPLICAS",
-                            null,
-                            Texts.some(blocked)
-                                    + ": the ISR is below min.insync.replicas, so a failover would wait; start the missing nodes"));
+            findings.add(new MirrorFinding(
+                    Severity.ERROR,
+                    "REPLICAS",
+                    null,
+                    Texts.some(blocked) + ": the ISR is below min.insync.replicas, so a failover would wait. "
+                            + MissingReplicas.remedy(waiting, image.brokers())));
         }
         if (!full.isEmpty()) {
             findings.add(new MirrorFinding(

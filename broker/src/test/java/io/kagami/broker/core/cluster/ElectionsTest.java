@@ -205,6 +205,23 @@ class ElectionsTest {
         assertThat(awaited.down() + " " + awaited.offline()).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            # steps | down, offline, behind
+            fence 2; OFFLINE 3 | [2] [3] []
+            crash 2; LOST 3 | [] [] [2, 3]
+            """)
+    void aSmallIsrIsExplainedByNode(String steps, String expected) {
+        play(steps);
+        MissingReplicas missing =
+                MissingReplicas.of(List.of(cluster.partition()), cluster.state().brokers());
+        assertThat(missing.down() + " " + missing.offline() + " " + missing.behind())
+                .isEqualTo(expected);
+    }
+
     @Test
     void anIsrChangeNeedsTheCurrentPartitionEpochAndBrokerEpoch() {
         play("crash 3");
