@@ -16,6 +16,7 @@ import io.kagami.broker.api.coordinators.TxnOptions;
 import io.kagami.broker.api.fetch.FetchHandler;
 import io.kagami.broker.api.fetch.OffsetsHandler;
 import io.kagami.broker.api.guard.GuardedApis;
+import io.kagami.broker.api.mirrors.HungDiskHandler;
 import io.kagami.broker.api.produce.ProduceHandler;
 import io.kagami.broker.api.security.MirrorAudit;
 import io.kagami.broker.api.security.SecurityApis;
@@ -42,6 +43,9 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.core.txn.TxnLimits;
 import io.kagami.broker.disk.DiskLoop;
+import io.kagami.broker.hang.DiskHang;
+import io.kagami.broker.hang.DiskWatchLoop;
+import io.kagami.broker.hang.HungDisks;
 import io.kagami.broker.metrics.ClusterHealth;
 import io.kagami.broker.metrics.ClusterMeters;
 import io.kagami.broker.metrics.Meters;
@@ -71,6 +75,7 @@ import io.kagami.log.LogDirectory;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
 import io.kagami.log.clean.Compactor;
+import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.EngineOptions;
@@ -107,6 +112,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -132,6 +139,7 @@ public final class Broker implements AutoCloseable {
     private final DynamicBrokerConfig live;
     private final InstantSource clock;
     private final BiConsumer<String, Throwable> fatal;
+    private final UnaryOperator<Disk> dataDisk;
     private final Deque<Part> started = new ArrayDeque<>();
     private final Map<String, InetSocketAddress> bound = new LinkedHashMap<>();
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -149,11 +157,18 @@ public final class Broker implements AutoCloseable {
     private ClusterNetwork network;
     private BrokerSecurity security;
     private PartitionTable partitions;
+    private volatile DiskWatchLoop diskWatch;
+    private volatile HungDisks hungDisks;
     private volatile LogDirectory dataDirectories;
     private volatile GroupApis coordinators;
     private volatile BrokerMirrors runningMirrors;
 
-    private Broker(BrokerConfig config, InstantSource clock, BiConsumer<String, Throwable> fatal) {
+    private Broker(
+            BrokerConfig config,
+            InstantSource clock,
+            BiConsumer<String, Throwable> fatal,
+            UnaryOperator<Disk> dataDisk) {
+        this.dataDisk = dataDisk;
         this.config = config;
         this.live = new DynamicBrokerConfig(config);
         this.clock = clock;
@@ -168,7 +183,14 @@ public final class Broker implements AutoCloseable {
      */
     public static Broker start(BrokerConfig config, InstantSource clock, BiConsumer<String, Throwable> fatal)
             throws IOException {
-        Broker broker = new Broker(config, clock, fatal);
+        return start(config, clock, fatal, UnaryOperator.identity());
+    }
+
+    /** @param dataDisk wraps the disk of the log directories */
+    static Broker start(
+            BrokerConfig config, InstantSource clock, BiConsumer<String, Throwable> fatal, UnaryOperator<Disk> dataDisk)
+            throws IOException {
+        Broker broker = new Broker(config, clock, fatal, dataDisk);
         try {
             broker.start();
             return broker;
@@ -180,6 +202,15 @@ public final class Broker implements AutoCloseable {
 
     private void start() throws IOException {
         config.warnings().forEach(LOG::warn);
+        diskWatch = begun(
+                "disk watch",
+                new DiskWatchLoop(
+                        config.nodeId(),
+                        config.logDirs(),
+                        config.metadataDir(),
+                        config.cluster().replicaLagMaxMs(),
+                        fatal));
+        diskWatch.bindTo(registry);
         security = begun("security", new BrokerSecurity(config, this::securityState, clock, registry));
         begun("JVM meters", exposition);
         listen();
@@ -198,7 +229,9 @@ public final class Broker implements AutoCloseable {
                                 config.clusterId(),
                                 clock,
                                 onFailure,
-                                new ControllerLink(config.cluster(), network, id -> clusterId = id, missing::set))));
+                                new ControllerLink(config.cluster(), network, id -> clusterId = id, missing::set),
+                                diskWatch.watch())));
+        hungDisks = HungDisks.ofCluster(diskWatch, cluster, network.channel());
         network.recoveredAt(cluster.image().incidents().recoveryIndex());
         live.adopt(cluster.image());
         new ClusterMeters(cluster).bindTo(registry);
@@ -214,7 +247,8 @@ public final class Broker implements AutoCloseable {
         LogDirectories logs = begun(
                 "logs",
                 LogDirectories.open(
-                        new FileDisk(FileDisk.filesMax(), disks::space),
+                        dataDisk.apply(new FileDisk(FileDisk.filesMax(), disks::space)),
+                        diskWatch.watch(),
                         config.logDirs(),
                         this::logOptions,
                         clock,
@@ -225,7 +259,8 @@ public final class Broker implements AutoCloseable {
         audit.start();
         missing.set("opening the partitions");
         begun("connections", server::closeConnections);
-        PartitionLoops loops = begun("partition loops", new PartitionLoops(config.partitionLoops(), fatal));
+        PartitionLoops loops =
+                begun("partition loops", new PartitionLoops(config.partitionLoops(), diskWatch.watch(), fatal));
         partitions = new PartitionTable(
                 logs, loops, this::logOptions, () -> live.now().topicDefaults(), member.localNode(audit));
         begun("partitions", partitions::close);
@@ -242,7 +277,7 @@ public final class Broker implements AutoCloseable {
         MoveLoops moves = begun("moves", new MoveLoops(logs.moves(), partitions::movable));
         live.follow(now -> moves.bytesPerSecond(live.moveBytesPerSecond()));
         begun("housekeeping", new HousekeepingLoop(partitions, logs, moves, clocks, cleaning.retentionEveryMs()))
-                .start(() -> member.checkpoint(partitions));
+                .start(() -> diskWatch.watch().task(config.metadataDir(), () -> member.checkpoint(partitions)));
         if (cleaning.enabled()) {
             CleanerLoop cleaner =
                     begun("cleaner", cleaner(cleanerSettings(live.now().cleaning()), clocks.settled()));
@@ -263,7 +298,7 @@ public final class Broker implements AutoCloseable {
         network.serve(quorum.onControllerListener(authorized)::handle);
         writePorts();
         missing.set("waiting to be unfenced by the controller quorum");
-        member.serve(partitions);
+        member.serve(partitions, diskWatch::requiresFencing);
         begun("watermark checkpoint", () -> member.checkpoint(partitions));
         begun("leaderships", member::handOver);
         served = true;
@@ -462,7 +497,11 @@ public final class Broker implements AutoCloseable {
         partitions.phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
         groups.openTransactions();
-        families.add(mirrors.handlers(admission));
+        families.add(HungDiskHandler.around(
+                mirrors.handlers(admission),
+                config.nodeId(),
+                node -> cluster.applied().brokers().isActive(node),
+                hungDisks));
         families.add(MetadataApis.handlers(
                 cluster,
                 new MetadataOptions(
@@ -594,12 +633,16 @@ public final class Broker implements AutoCloseable {
     /** Empty when clients are served. */
     private List<String> missing() {
         String what = missing.get();
-        return what == null ? List.of() : List.of(what);
+        return what == null
+                ? List.of()
+                : Stream.concat(Stream.of(what), DiskHang.lines(diskWatch.hangs()).stream())
+                        .toList();
     }
 
     /** What an operator should know of the data, though clients are served. */
     private List<String> troubles() {
-        List<String> troubles = new ArrayList<>(coordinators.troubles());
+        List<String> troubles = new ArrayList<>(DiskHang.lines(hungDisks.all()));
+        troubles.addAll(coordinators.troubles());
         troubles.addAll(ClusterHealth.troubles(cluster.image(), cluster.quorum().problem()));
         partitions.fullDisks().describe().ifPresent(troubles::add);
         for (LogDirectory.State each : dataDirectories.states()) {
@@ -618,10 +661,10 @@ public final class Broker implements AutoCloseable {
     private final class PageSource implements StatusPage.Source {
         @Override
         public ClusterStatus cluster() {
-            String reason = missing.get();
-            return reason == null
+            List<String> reasons = missing();
+            return reasons.isEmpty()
                     ? ClusterStatus.of(config.nodeId(), cluster.image(), cluster.quorum(), troubles())
-                    : ClusterStatus.notReady(config.nodeId(), reason);
+                    : ClusterStatus.notReady(config.nodeId(), String.join("; ", reasons));
         }
 
         @Override
@@ -686,6 +729,11 @@ public final class Broker implements AutoCloseable {
     @Override
     public void close() {
         stop();
+    }
+
+    /** A number that grows while the node keeps making disk calls. */
+    long diskProgress() {
+        return diskWatch.progress();
     }
 
     /** As {@link #close}; false when a part failed to stop, which is in the log. */

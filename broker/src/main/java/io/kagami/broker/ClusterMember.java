@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /** A broker's registration and replication, from before its logs are opened until after they are closed. */
@@ -87,8 +88,8 @@ final class ClusterMember implements AutoCloseable {
     }
 
     /** Starts to replicate, and blocks until the node is unfenced. */
-    void serve(PartitionTable partitions) {
-        loop.serve(partitions, followerThrottle).join();
+    void serve(PartitionTable partitions, BooleanSupplier diskHangs) {
+        loop.serve(partitions, followerThrottle, diskHangs).join();
     }
 
     void checkpoint(PartitionTable partitions) {

@@ -35,9 +35,9 @@ final class ShutdownLoop {
                     try {
                         // not join: the JVM starts both in any order, and joining a thread that has not begun returns
                         // at once
-                        if (!stopped.await(STOP_S, TimeUnit.SECONDS)) {
+                        if (!awaitStop(broker)) {
                             LOG.error(
-                                    "the broker has not stopped within {} s; ending without the mark of a clean stop",
+                                    "The shutdown has made no progress for {} s; ending without the mark of a clean stop",
                                     STOP_S);
                             Runtime.getRuntime().halt(Main.FAILED);
                         }
@@ -49,6 +49,19 @@ final class ShutdownLoop {
         watchdog.setDaemon(true);
         Runtime.getRuntime().addShutdownHook(stopping);
         Runtime.getRuntime().addShutdownHook(watchdog);
+    }
+
+    /** Closing many logs on a slow disk may take any time, so the seconds in which the node makes disk calls do not count. */
+    private boolean awaitStop(Broker broker) throws InterruptedException {
+        long idleS = 0;
+        while (idleS < STOP_S) {
+            long progress = broker.diskProgress();
+            if (stopped.await(1, TimeUnit.SECONDS)) {
+                return true;
+            }
+            idleS += broker.diskProgress() == progress ? 1 : 0;
+        }
+        return false;
     }
 
     /** Keeps the calling thread until the process ends. */

@@ -258,7 +258,9 @@ final class MirrorRows {
         remarks.addAll(leftOut(mirror));
         remarks.addAll(drains(mirror));
         for (MirrorSync sync : mirror.syncs()) {
-            if (sync.errorMessage() != null) {
+            if (sync.name().equals(MirrorSync.HUNG_DISKS)) {
+                remarks.add(sync.errorMessage());
+            } else if (sync.errorMessage() != null) {
                 remarks.add("sync of " + sync.name() + ": " + oneLine(sync.errorMessage()));
             }
             sync.notes().stream()

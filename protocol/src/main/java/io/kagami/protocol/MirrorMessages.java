@@ -460,7 +460,10 @@ public final class MirrorMessages {
      * @param notes sentences on what was left out or waits for an operator
      */
     public record MirrorSync(
-            String name, String state, String errorMessage, long lastSuccessAgoMs, List<String> notes) {}
+            String name, String state, String errorMessage, long lastSuccessAgoMs, List<String> notes) {
+        /** The name of an entry that is no sync: its error names the hung disks of the destination. */
+        public static final String HUNG_DISKS = "hung-disks";
+    }
 
     /**
      * @param originPath ids of the clusters that the records came through, from where they are written to the immediate source; at least

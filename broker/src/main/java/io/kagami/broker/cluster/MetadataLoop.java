@@ -16,18 +16,15 @@ import org.slf4j.LoggerFactory;
  */
 final class MetadataLoop implements Executor, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataLoop.class);
-    /** Each task holds an image. Beyond this, the Raft loop waits. */
-    private static final int TASKS_MAX = 4_096;
-
     private static final long CLOSE_SECONDS = 30;
 
-    private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>(TASKS_MAX);
+    /** Bounded by {@link ClusterMachine#WAITING_MAX}, and one task for each thread in {@link #await}. */
+    private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+
     private final Thread thread = new Thread(this::run, "metadata-loop");
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final Consumer<Throwable> fatal;
     private volatile boolean closed;
-    private volatile long busySinceNanos;
-    private volatile boolean busy;
 
     MetadataLoop(Consumer<Throwable> fatal) {
         this.fatal = fatal;
@@ -37,14 +34,8 @@ final class MetadataLoop implements Executor, AutoCloseable {
 
     @Override
     public void execute(Runnable task) {
-        try {
-            boolean queued = false;
-            while (!queued && !ended.isDone()) {
-                queued = tasks.offer(task, 1, TimeUnit.SECONDS);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("Interrupted while the metadata listeners were behind", e);
+        if (!ended.isDone()) {
+            tasks.add(task);
         }
     }
 
@@ -69,19 +60,10 @@ final class MetadataLoop implements Executor, AutoCloseable {
         }
     }
 
-    /** How long the current task has been running, or 0. */
-    long busyMs() {
-        return busy ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - busySinceNanos) : 0;
-    }
-
     private void run() {
         try {
             while (!closed || !tasks.isEmpty()) {
-                Runnable task = tasks.take();
-                busySinceNanos = System.nanoTime();
-                busy = true;
-                task.run();
-                busy = false;
+                tasks.take().run();
             }
             ended.complete(null);
         } catch (InterruptedException | RuntimeException | Error e) {

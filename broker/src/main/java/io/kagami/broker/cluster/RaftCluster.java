@@ -27,6 +27,7 @@ import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -36,6 +37,7 @@ import io.kagami.raft.Quorum;
 import io.kagami.raft.Raft;
 import io.kagami.raft.RaftConfig;
 import io.kagami.raft.RaftLoop;
+import io.kagami.raft.RaftStore;
 import io.kagami.raft.RolledBack;
 import io.kagami.raft.StoreFault;
 import java.nio.file.Path;
@@ -118,14 +120,27 @@ public final class RaftCluster implements Cluster {
             InstantSource clock,
             Consumer<Throwable> fatal,
             QuorumLink link) {
+        return start(
+                directory, nodeId, clusterIdOrNull, clock, fatal, link, new DiskWatch(List.of(), System::nanoTime));
+    }
+
+    /** As above. The watch sees each access to the metadata log. */
+    public static RaftCluster start(
+            Path directory,
+            int nodeId,
+            String clusterIdOrNull,
+            InstantSource clock,
+            Consumer<Throwable> fatal,
+            QuorumLink link,
+            DiskWatch watch) {
         if (clusterIdOrNull != null && !CLUSTER_ID.matcher(clusterIdOrNull).matches()) {
             throw new StoreFault("Invalid cluster.id '" + clusterIdOrNull + "': it must match " + CLUSTER_ID + ".");
         }
         try {
-            return open(directory, nodeId, clusterIdOrNull, clock, fatal, link);
+            return open(directory, nodeId, clusterIdOrNull, clock, fatal, link, watch);
         } catch (RolledBack e) {
             // The store now holds a new identity, which has nothing to forget.
-            return open(directory, nodeId, clusterIdOrNull, clock, fatal, link);
+            return open(directory, nodeId, clusterIdOrNull, clock, fatal, link, watch);
         }
     }
 
@@ -135,7 +150,8 @@ public final class RaftCluster implements Cluster {
             String clusterIdOrNull,
             InstantSource clock,
             Consumer<Throwable> fatal,
-            QuorumLink link) {
+            QuorumLink link,
+            DiskWatch watch) {
         FileRaftStore store = FileRaftStore.open(directory);
         Identity identity;
         try {
@@ -151,7 +167,7 @@ public final class RaftCluster implements Cluster {
                 clock.millis() << 20 ^ Uuid.randomUuid().getLeastSignificantBits(),
                 fatal);
         try {
-            cluster.join(directory, store, identity, clusterIdOrNull);
+            cluster.join(directory, WatchedStore.of(store, directory, watch), identity, clusterIdOrNull);
             if (!cluster.startOutcome.complete(null)) {
                 throw cluster.startOutcome.join();
             }
@@ -182,7 +198,7 @@ public final class RaftCluster implements Cluster {
         return completed;
     }
 
-    private void join(Path directory, FileRaftStore store, Identity identity, String configured) {
+    private void join(Path directory, RaftStore store, Identity identity, String configured) {
         String expected = configured != null ? configured : identity.clusterId();
         RaftConfig config = link.config(nodeId, toJava(directoryId)).withClusterId(configured);
         boolean logLost = identity.clusterId() != null && !FileRaftStore.belongsToGroup(directory);
@@ -230,11 +246,6 @@ public final class RaftCluster implements Cluster {
     /** The newest applied image. It is ahead of {@link #image} while the partitions are catching up with it. */
     public ClusterImage applied() {
         return machine.latest();
-    }
-
-    /** How long the listeners have been busy with one change, or 0. */
-    public long listenersBusyMs() {
-        return loop.busyMs();
     }
 
     @Override

@@ -590,8 +590,13 @@ final class LocalPartition implements Replica {
         mirror = topicImage.mirror();
         rules = newRules;
         stopping = image.mirroring().readOnly() && !topicImage.mirrored();
-        // A node that catches up from a snapshot can miss the release between a stop and a new start.
+        // A node that skips images can miss the release between a stop and a new start.
         mirrorClosed &= stopping;
+        if (role.image() != null
+                && role.image().mirroring().releasedAtMs() != image.mirroring().releasedAtMs()) {
+            common = 0;
+            sourceEnd = -1;
+        }
         leaderEpoch = Math.max(leaderEpoch, image.leaderEpoch());
         switchTo(modeOf(image));
         applyPendingTruncation(image.mirroring());

@@ -3,6 +3,7 @@ package io.kagami.broker.partition;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +20,7 @@ final class PartitionLoop implements AutoCloseable {
     static final int CLIENT_TASKS_MAX = 10_000;
     static final int TASKS_MAX = 1_000_000;
 
+    private static final long CLOSE_TASK_MS_MAX = 10_000;
     private static final long NOT_BUSY = Long.MIN_VALUE;
 
     /** At most one turn per partition. */
@@ -28,11 +30,14 @@ final class PartitionLoop implements AutoCloseable {
     private final AtomicInteger clientTasks = new AtomicInteger();
     private final CountDownLatch ended = new CountDownLatch(1);
     private final Thread thread;
+    private final Executor watched;
     private final BiConsumer<String, Throwable> fatal;
     private volatile boolean closing;
     private volatile long busySinceNanos = NOT_BUSY;
 
-    PartitionLoop(String name, BiConsumer<String, Throwable> fatal) {
+    /** @param watched runs a task on the calling thread, where a hang of it is seen */
+    PartitionLoop(String name, Executor watched, BiConsumer<String, Throwable> fatal) {
+        this.watched = watched;
         this.fatal = fatal;
         this.thread = new Thread(this::run, name);
         thread.setDaemon(true);
@@ -96,7 +101,7 @@ final class PartitionLoop implements AutoCloseable {
     private void runOne(Runnable task) {
         busySinceNanos = System.nanoTime();
         try {
-            task.run();
+            watched.execute(task);
         } catch (RuntimeException | Error e) {
             fatal.accept(thread.getName() + " met a broken invariant", e);
         } finally {
@@ -110,8 +115,13 @@ final class PartitionLoop implements AutoCloseable {
         closing = true;
         tasks.offer(() -> {});
         try {
-            if (!ended.await(10, TimeUnit.SECONDS)) {
-                fatal.accept(thread.getName() + " does not end", new IllegalStateException("still busy after 10 s"));
+            while (!ended.await(1, TimeUnit.SECONDS)) {
+                if (busyMs() > CLOSE_TASK_MS_MAX) {
+                    fatal.accept(
+                            thread.getName() + " does not end",
+                            new IllegalStateException("one task has run for " + busyMs() + " ms"));
+                    return;
+                }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -1,5 +1,6 @@
 package io.kagami.broker.partition;
 
+import io.kagami.log.disk.DiskWatch;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -8,11 +9,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 
 /** The threads {@code partition-loop-N}. Each log directory has its own, so that a hung disk blocks no other. Thread-safe. */
 public final class PartitionLoops implements AutoCloseable {
     private final int loopsPerDirectory;
+    private final DiskWatch watch;
     private final BiConsumer<String, Throwable> fatal;
     private final List<PartitionLoop> all = new CopyOnWriteArrayList<>();
     /** The least recently assigned loop comes first. Partitions without a log have the empty key. */
@@ -20,6 +23,12 @@ public final class PartitionLoops implements AutoCloseable {
 
     /** @param fatal called when a task has thrown; expected to stop the process */
     public PartitionLoops(int loopsPerDirectory, BiConsumer<String, Throwable> fatal) {
+        this(loopsPerDirectory, new DiskWatch(List.of(), System::nanoTime), fatal);
+    }
+
+    /** @param watch sees the tasks, which can block in a mapped index */
+    public PartitionLoops(int loopsPerDirectory, DiskWatch watch, BiConsumer<String, Throwable> fatal) {
+        this.watch = watch;
         this.loopsPerDirectory = loopsPerDirectory;
         this.fatal = fatal;
     }
@@ -28,7 +37,8 @@ public final class PartitionLoops implements AutoCloseable {
     synchronized PartitionLoop assign(Optional<Path> directory) {
         Deque<PartitionLoop> loops = byDirectory.computeIfAbsent(directory, any -> new ArrayDeque<>());
         if (loops.size() < loopsPerDirectory) {
-            loops.add(new PartitionLoop("partition-loop-" + all.size(), fatal));
+            Executor watched = directory.isPresent() ? task -> watch.task(directory.get(), task) : Runnable::run;
+            loops.add(new PartitionLoop("partition-loop-" + all.size(), watched, fatal));
             all.add(loops.getLast());
         } else {
             loops.add(loops.removeFirst());
@@ -41,11 +51,6 @@ public final class PartitionLoops implements AutoCloseable {
         if (!byDirectory.containsKey(directory) || !byDirectory.get(directory).contains(queue.loop())) {
             queue.moveTo(assign(directory));
         }
-    }
-
-    /** How long the slowest current task has been running. */
-    long blockedMs() {
-        return all.stream().mapToLong(PartitionLoop::busyMs).max().orElse(0);
     }
 
     /** The queued tasks of all loops. */

@@ -109,11 +109,6 @@ public final class PartitionTable implements Partitions {
         return replica == null || replica.tenure() == Partition.NOT_LEADER ? Optional.empty() : Optional.of(replica);
     }
 
-    /** How long the slowest current task of a partition loop has been running. */
-    public long blockedMs() {
-        return loops.blockedMs();
-    }
-
     public List<Replica> replicas() {
         return List.copyOf(tables.byName.values());
     }

@@ -12,7 +12,9 @@ public interface ControllerChannel {
     /** Each kind has its own connection, so a snapshot does not delay a heartbeat. The code is sent on the wire. */
     enum Kind {
         RAFT(0),
-        HEARTBEAT(1);
+        HEARTBEAT(1),
+        /** Only from metadata version 5; earlier releases refuse it. */
+        HUNG_DISKS(2);
 
         private final short code;
 

@@ -34,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,6 +68,7 @@ public final class ReplicationLoop implements AutoCloseable {
 
     private PartitionTable partitions;
     private ReplicaFetchers fetchers;
+    private BooleanSupplier diskHangs;
     private List<Replica> replicated = List.of();
     private ClusterImage followed = ClusterState.EMPTY;
     private long heartbeatDueMs;
@@ -105,10 +107,12 @@ public final class ReplicationLoop implements AutoCloseable {
     }
 
     /** Starts to replicate. The stage completes when the node is unfenced for the first time. Call it once requests are served. */
-    public CompletableFuture<Void> serve(PartitionTable table, ReplicationThrottle followerThrottle) {
+    public CompletableFuture<Void> serve(
+            PartitionTable table, ReplicationThrottle followerThrottle, BooleanSupplier diskHangs) {
         schedule(
                 () -> {
                     partitions = table;
+                    this.diskHangs = diskHangs;
                     fetchers = new ReplicaFetchers(new FetcherContext(
                             cluster.nodeId(),
                             brokerEpoch,
@@ -210,13 +214,13 @@ public final class ReplicationLoop implements AutoCloseable {
 
     /** A broker whose disk hangs goes silent, so that its leaderships move. */
     private void heartbeat(Quorum quorum, long now) {
-        long blockedMs = Math.max(cluster.listenersBusyMs(), partitions.blockedMs());
-        if (blockedMs > config.replicaLagMaxMs() && !hung) {
+        boolean wasHung = hung;
+        hung = diskHangs.getAsBoolean();
+        if (hung && !wasHung) {
             LOG.error(
-                    "A disk has not responded for {} ms. This node stops its heartbeats and will be fenced until it does.",
-                    blockedMs);
+                    "A disk call has not returned for {} ms. This node stops its heartbeats and will be fenced until it does.",
+                    config.replicaLagMaxMs());
         }
-        hung = blockedMs > config.replicaLagMaxMs();
         if (hung) {
             return;
         }

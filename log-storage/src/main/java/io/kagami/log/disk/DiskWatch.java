@@ -21,7 +21,7 @@ public final class DiskWatch {
     /** A longer gap between two samples is a pause of the whole process, which says nothing about a disk. */
     private static final long GAP_MS_MAX = 1_000;
 
-    private static final String TASK = "memory-mapped or positional access";
+    private static final String TASK = "file access";
 
     private final List<Path> directories;
     private final LongSupplier nanoTime;

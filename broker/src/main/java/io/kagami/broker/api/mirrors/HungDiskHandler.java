@@ -1,0 +1,213 @@
+package io.kagami.broker.api.mirrors;
+
+import io.kagami.broker.api.Handler;
+import io.kagami.broker.hang.DiskHang;
+import io.kagami.broker.hang.HungDisks;
+import io.kagami.broker.net.ErrorResponses;
+import io.kagami.broker.net.Session;
+import io.kagami.mirror.core.Drain;
+import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.PrivateMessage;
+import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.Request;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Names the cluster's hung disks in the responses to mirror commands. A command can wait without end for a disk of this node, so it then gets
+ * a response in its place, and goes on waiting.
+ */
+public final class HungDiskHandler implements Handler {
+    /** The kind of the finding of a check. */
+    public static final String FINDING = "HUNG_DISK";
+
+    private static final long POLL_MS = 1_000;
+    /** Longer than a check waits for the source, and shorter than the CLI's request timeout. */
+    static final long PATIENCE_MS = 15_000;
+
+    private static final Set<PrivateApi> COMMANDS = EnumSet.of(
+            PrivateApi.CREATE_CLUSTER_MIRROR,
+            PrivateApi.ALTER_CLUSTER_MIRROR,
+            PrivateApi.DELETE_CLUSTER_MIRROR,
+            PrivateApi.START_MIRROR_TOPICS,
+            PrivateApi.STOP_MIRROR_TOPICS,
+            PrivateApi.PAUSE_MIRROR_TOPICS,
+            PrivateApi.RESUME_MIRROR_TOPICS,
+            PrivateApi.RECOVER_MIRROR_TOPICS,
+            PrivateApi.LIST_CLUSTER_MIRRORS,
+            PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
+            PrivateApi.CHECK_CLUSTER_MIRROR);
+
+    private final Handler handler;
+    private final int nodeId;
+    private final IntPredicate active;
+    private final HungDisks disks;
+    private final Executor later;
+
+    /** @param later runs a task after {@link #POLL_MS} */
+    HungDiskHandler(Handler handler, int nodeId, IntPredicate active, HungDisks disks, Executor later) {
+        this.handler = handler;
+        this.nodeId = nodeId;
+        this.active = active;
+        this.disks = disks;
+        this.later = later;
+    }
+
+    /**
+     * Wraps the handlers of mirror commands, and keeps the others.
+     *
+     * @param active whether a node is an unfenced broker
+     */
+    public static Map<Short, Handler> around(
+            Map<Short, Handler> handlers, int nodeId, IntPredicate active, HungDisks disks) {
+        Executor later = CompletableFuture.delayedExecutor(POLL_MS, TimeUnit.MILLISECONDS, Runnable::run);
+        Map<Short, Handler> wrapped = new HashMap<>(handlers);
+        COMMANDS.forEach(api ->
+                wrapped.put(api.key(), new HungDiskHandler(handlers.get(api.key()), nodeId, active, disks, later)));
+        return Map.copyOf(wrapped);
+    }
+
+    @Override
+    public CompletionStage<ApiMessage> handle(Request request, Session session) {
+        PrivateMessage message = (PrivateMessage) request.body();
+        CompletableFuture<ApiMessage> response = handler.handle(request, session)
+                .thenApply(original -> (ApiMessage) original)
+                .toCompletableFuture();
+        watch(message.api(), response, PATIENCE_MS + drainMs(message.body()));
+        return response.thenApply(original -> {
+            List<DiskHang> hangs = disks.all();
+            return hangs.isEmpty()
+                    ? original
+                    : PrivateMessages.response(message.api(), naming(hangs, ((PrivateMessage) original).body()));
+        });
+    }
+
+    /** A drain waits by design, and reports its own timeout. */
+    private static long drainMs(Body request) {
+        if (!(request instanceof MirrorTopicsRequest topics)
+                || !topics.options().contains(Permit.DRAIN.option())) {
+            return 0;
+        }
+        return topics.options().stream()
+                .filter(option -> option.matches(MirrorTopicsRequest.TIMEOUT_OPTION + "\\d{1,9}"))
+                .map(option -> Long.parseLong(option.substring(MirrorTopicsRequest.TIMEOUT_OPTION.length())))
+                .findFirst()
+                .orElse(Drain.WAIT_MS);
+    }
+
+    private void watch(PrivateApi api, CompletableFuture<ApiMessage> response, long leftMs) {
+        if (response.isDone()) {
+            return;
+        }
+        if (leftMs <= 0 && disks.all().stream().anyMatch(hang -> hang.node() == nodeId)) {
+            response.complete(PrivateMessages.response(api, unfinished(api)));
+        } else {
+            later.execute(() -> watch(api, response, leftMs - POLL_MS));
+        }
+    }
+
+    private Body unfinished(PrivateApi api) {
+        String waits = "The command is still waiting on node " + nodeId;
+        if (api == PrivateApi.CHECK_CLUSTER_MIRROR) {
+            return new CheckClusterMirrorResponse(
+                    (short) 0,
+                    null,
+                    0,
+                    0,
+                    -1,
+                    List.of(new MirrorFinding(
+                            Severity.ERROR, FINDING, null, "the check did not finish on node " + nodeId)));
+        }
+        boolean reads = api == PrivateApi.LIST_CLUSTER_MIRRORS || api == PrivateApi.DESCRIBE_CLUSTER_MIRRORS;
+        return ErrorResponses.ofMirror(
+                api,
+                Errors.REQUEST_TIMED_OUT.code(),
+                waits + (reads ? "" : ", and may take effect later") + ". In a cluster, send it to another node.");
+    }
+
+    private Body naming(List<DiskHang> hangs, Body response) {
+        List<String> lines = DiskHang.lines(hangs);
+        if (response instanceof MirrorResponse result) {
+            List<String> warnings = new ArrayList<>(result.warnings());
+            warnings.addAll(lines);
+            return new MirrorResponse(result.errorCode(), result.errorMessage(), result.topics(), warnings);
+        }
+        if (response instanceof CheckClusterMirrorResponse check) {
+            return naming(hangs, lines, check);
+        }
+        if (response instanceof DescribeClusterMirrorsResponse described) {
+            return new DescribeClusterMirrorsResponse(
+                    described.errorCode(),
+                    withCause(described.errorCode(), described.errorMessage(), lines),
+                    described.clusterId(),
+                    described.mirrors().stream()
+                            .map(mirror -> naming(lines, mirror))
+                            .toList(),
+                    described.positions(),
+                    described.cuts());
+        }
+        if (response instanceof ListClusterMirrorsResponse list) {
+            return new ListClusterMirrorsResponse(
+                    list.errorCode(), withCause(list.errorCode(), list.errorMessage(), lines), list.mirrors());
+        }
+        return response;
+    }
+
+    /** A failover does not wait for another node that is fenced; the check of the replicas judges what that node leaves behind. */
+    private Body naming(List<DiskHang> hangs, List<String> lines, CheckClusterMirrorResponse check) {
+        boolean blocks = hangs.stream().anyMatch(hang -> hang.node() == nodeId || active.test(hang.node()));
+        List<MirrorFinding> findings = new ArrayList<>(check.findings());
+        lines.forEach(line ->
+                findings.add(new MirrorFinding(blocks ? Severity.ERROR : Severity.WARNING, FINDING, null, line)));
+        return new CheckClusterMirrorResponse(
+                check.errorCode(),
+                withCause(check.errorCode(), check.errorMessage(), lines),
+                check.topics(),
+                check.partitions(),
+                check.lagMs(),
+                findings);
+    }
+
+    private static MirrorDescription naming(List<String> lines, MirrorDescription mirror) {
+        List<MirrorSync> syncs = new ArrayList<>(mirror.syncs());
+        syncs.add(new MirrorSync(MirrorSync.HUNG_DISKS, "FAILED", String.join("; ", lines), -1, List.of()));
+        return new MirrorDescription(
+                mirror.mirror(),
+                mirror.errorCode(),
+                withCause(mirror.errorCode(), mirror.errorMessage(), lines),
+                mirror.sourceClusterId(),
+                mirror.sourceBootstrapServers(),
+                mirror.sourceStatus(),
+                mirror.topics(),
+                syncs,
+                mirror.retryAttemptsMax(),
+                mirror.losses(),
+                mirror.check());
+    }
+
+    private static String withCause(short errorCode, String message, List<String> lines) {
+        return errorCode == 0 || message == null ? message : message + " (" + String.join("; ", lines) + ")";
+    }
+}

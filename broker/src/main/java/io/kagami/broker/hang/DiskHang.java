@@ -1,0 +1,43 @@
+package io.kagami.broker.hang;
+
+import io.kagami.broker.core.cluster.ByteReader;
+import io.kagami.broker.core.cluster.ByteWriter;
+import io.kagami.protocol.Printable;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A disk call that has not returned.
+ *
+ * @param directory an entry of {@code log.dirs}, or the metadata directory
+ */
+public record DiskHang(int node, String directory, String operation, String file, long ageMs) {
+    /** A list of hangs names at most this many. */
+    private static final int NAMED_MAX = 5;
+
+    /** The cause and the remedy. */
+    public String text() {
+        return Printable.text("the disk of " + directory + " on node " + node + " hangs: the " + operation + " of "
+                + file
+                + " has not returned for " + ageMs / 1000 + " s. Check the disk, its mount and the kernel log; the node"
+                + " resumes when the call returns. Otherwise kill the node, and repair or replace the disk");
+    }
+
+    /** One line for each hang, up to a bound. */
+    public static List<String> lines(List<DiskHang> hangs) {
+        List<String> lines = new ArrayList<>(
+                hangs.stream().limit(NAMED_MAX).map(DiskHang::text).toList());
+        if (hangs.size() > NAMED_MAX) {
+            lines.add(hangs.size() - NAMED_MAX + " more disks hang");
+        }
+        return lines;
+    }
+
+    void write(ByteWriter out) {
+        out.int32(node).string(directory).string(operation).string(file).int64(ageMs);
+    }
+
+    static DiskHang read(ByteReader in) {
+        return new DiskHang(in.int32(), in.string(), in.string(), in.string(), in.int64());
+    }
+}

@@ -1,0 +1,28 @@
+package io.kagami.broker.hang;
+
+import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.peer.ControllerChannel;
+import io.kagami.broker.peer.ControllerChannel.Kind;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** The hung disks of the cluster, as far as this node knows them. Any thread. */
+public interface HungDisks {
+    /** Those of this node come first. */
+    List<DiskHang> all();
+
+    /** Starts to exchange reports with the other nodes. */
+    static HungDisks ofCluster(DiskWatchLoop local, RaftCluster cluster, ControllerChannel channel) {
+        HangReports reports = new HangReports(
+                cluster.nodeId(),
+                cluster::quorum,
+                () -> cluster.applied().brokers().tracksDamage(),
+                (address, message) -> channel.send(address, Kind.HUNG_DISKS, message),
+                () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+        channel.receive(Kind.HUNG_DISKS, reports::receive);
+        local.reportTo(reports);
+        return () -> Stream.concat(local.hangs().stream(), reports.ofOthers().stream())
+                .toList();
+    }
+}
