@@ -25,6 +25,7 @@ import io.kagami.broker.auth.BrokerSecurity;
 import io.kagami.broker.clean.CleanerLoop;
 import io.kagami.broker.clean.CleanerMeters;
 import io.kagami.broker.clean.RecordRewriter;
+import io.kagami.broker.cluster.QuorumHealth;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Rejoin;
 import io.kagami.broker.config.DynamicBrokerConfig;
@@ -215,7 +216,7 @@ public final class Broker implements AutoCloseable {
         begun("JVM meters", exposition);
         listen();
         missing.set("opening the metadata in " + config.metadataDir());
-        MetadataDirectory.prepare(config);
+        boolean metadataLost = MetadataDirectory.prepare(config);
         startNetwork();
         cluster = begun(
                 "metadata",
@@ -229,7 +230,8 @@ public final class Broker implements AutoCloseable {
                                 config.clusterId(),
                                 clock,
                                 onFailure,
-                                new ControllerLink(config.cluster(), network, id -> clusterId = id, missing::set),
+                                new ControllerLink(
+                                        config.cluster(), metadataLost, network, id -> clusterId = id, missing::set),
                                 diskWatch.watch())));
         hungDisks = HungDisks.ofCluster(diskWatch, cluster, network.channel());
         network.recoveredAt(cluster.image().incidents().recoveryIndex());
@@ -644,6 +646,7 @@ public final class Broker implements AutoCloseable {
         List<String> troubles = new ArrayList<>(DiskHang.lines(hungDisks.all()));
         troubles.addAll(coordinators.troubles());
         troubles.addAll(ClusterHealth.troubles(cluster.image(), cluster.quorum().problem()));
+        troubles.addAll(QuorumHealth.of(cluster).troubles());
         partitions.fullDisks().describe().ifPresent(troubles::add);
         for (LogDirectory.State each : dataDirectories.states()) {
             List<String> found = new ArrayList<>(each.trouble().stream().toList());

@@ -28,6 +28,7 @@ final class ControllerLink implements QuorumLink {
     private static final long WARN_EVERY_SECONDS = 30;
 
     private final ClusterConfig config;
+    private final boolean metadataLost;
     private final ClusterNetwork network;
     private final Consumer<String> onClusterId;
     private final Consumer<String> onStatus;
@@ -35,9 +36,15 @@ final class ControllerLink implements QuorumLink {
     private CompletableFuture<Void> holderProbe;
     private long warningDueNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(FIRST_WARNING_SECONDS);
 
+    /** @param metadataLost whether the node has logs but no metadata, so that it must not found a cluster */
     ControllerLink(
-            ClusterConfig config, ClusterNetwork network, Consumer<String> onClusterId, Consumer<String> onStatus) {
+            ClusterConfig config,
+            boolean metadataLost,
+            ClusterNetwork network,
+            Consumer<String> onClusterId,
+            Consumer<String> onStatus) {
         this.config = config;
+        this.metadataLost = metadataLost;
         this.network = network;
         this.onClusterId = onClusterId;
         this.onStatus = onStatus;
@@ -45,7 +52,12 @@ final class ControllerLink implements QuorumLink {
 
     @Override
     public RaftConfig config(int nodeId, UUID directoryId) {
-        Node self = new Node(nodeId, directoryId, network.controllerAddress());
+        RaftConfig configured = configured(new Node(nodeId, directoryId, network.controllerAddress()))
+                .withTimeouts(config.quorumTimeouts());
+        return metadataLost ? configured.withoutFounding() : configured;
+    }
+
+    private RaftConfig configured(Node self) {
         if (!config.voters().isEmpty()) {
             return RaftConfig.founding(self, config.voters());
         }
@@ -75,6 +87,11 @@ final class ControllerLink implements QuorumLink {
         List<String> reasons = new ArrayList<>(network.channel().problems());
         if (!quorum.problem().isEmpty()) {
             reasons.add(0, quorum.problem());
+        }
+        if (metadataLost && quorum.voters().isEmpty()) {
+            reasons.add("This node has logs but no metadata, so it only rejoins its cluster and never founds one. If no"
+                    + " voter has its metadata directory any more, restore one from a backup and run kagami storage recover"
+                    + " on that node, or empty the data directories of all nodes to start a new cluster.");
         }
         report(("waiting for the controller quorum. " + String.join(" ", reasons)).strip());
     }

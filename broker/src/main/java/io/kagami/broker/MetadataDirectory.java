@@ -1,6 +1,7 @@
 package io.kagami.broker;
 
 import io.kagami.broker.adopt.Adoption;
+import io.kagami.broker.cluster.ClusterReader;
 import io.kagami.broker.disk.ReserveFile;
 import io.kagami.log.LogDirectories;
 import java.io.IOException;
@@ -11,28 +12,35 @@ import java.nio.file.Path;
 final class MetadataDirectory {
     private MetadataDirectory() {}
 
-    static void prepare(BrokerConfig config) throws IOException {
+    /** Returns whether the node has logs but no metadata, in which case it may only rejoin its cluster. */
+    static boolean prepare(BrokerConfig config) throws IOException {
         if (config.logDirs().size() == 1) {
             Files.createDirectories(config.logDirs().get(0));
         }
         ReserveFile.releaseForStart(config.logDirs(), config.metadataDir());
         config.logDirs().forEach(Adoption::refuseUnfinished);
         Adoption.refuseKafkaMetadata(config.metadataDir());
-        requireMetadataOfLogs(config);
+        return lostBesideLogs(config);
     }
 
-    /** Without its metadata a broker would take every log for a stranger's. */
-    private static void requireMetadataOfLogs(BrokerConfig config) throws IOException {
-        if (Files.isDirectory(config.metadataDir())) {
-            return;
+    /** In a newly founded cluster, a broker would take every log for a stray one. */
+    private static boolean lostBesideLogs(BrokerConfig config) throws IOException {
+        if (ClusterReader.isMetadata(config.metadataDir())) {
+            return false;
         }
         for (Path directory : config.logDirs()) {
-            if (LogDirectories.holdsLogs(directory)) {
+            if (!LogDirectories.holdsLogs(directory)) {
+                continue;
+            }
+            if (config.cluster().standalone()) {
                 throw new IOException("there are logs in " + directory + ", but the metadata directory "
                         + config.metadataDir()
-                        + " is missing: mount or restore it, or set metadata.log.dir. To import another broker's logs,"
-                        + " use kagami storage adopt");
+                        + " is missing or has no metadata log: mount or restore it, or set metadata.log.dir. If this node"
+                        + " belongs to a cluster with other voters, name them in controller.quorum.bootstrap.servers, and it"
+                        + " rejoins. To import another broker's logs, use kagami storage adopt");
             }
+            return true;
         }
+        return false;
     }
 }
