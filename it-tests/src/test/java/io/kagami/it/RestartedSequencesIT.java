@@ -32,7 +32,7 @@ class RestartedSequencesIT {
                         LongStream.range(first, first + TOGETHER).boxed().toList();
                 Map<Long, String> found = Map.of();
                 for (int time = 0; time < TIMES && !seeds.isEmpty(); time++) {
-                    found = sequences.acrossRestart(seeds, brokers::killAndStart);
+                    found = sequences.acrossRestart(seeds, time, brokers::killAndStart);
                     seeds = List.copyOf(found.keySet());
                 }
                 found.values().forEach(Announce::say);

@@ -72,10 +72,12 @@ public final class RandomSequences {
     /**
      * Sends the sequences of all these seeds at the same time, each up to a step of its own; then the brokers are restarted, and each goes on.
      *
+     * @param attempt from 0; each attempt doubles the time that Kafka gets to apply a change, which is long on a busy machine
      * @param restart ends both brokers and starts them again
      * @return the differences of those that have any, by seed
      */
-    public Map<Long, String> acrossRestart(List<Long> seeds, Runnable restart) throws IOException {
+    public Map<Long, String> acrossRestart(List<Long> seeds, int attempt, Runnable restart) throws IOException {
+        Duration patience = MUCH_PATIENCE.multipliedBy(1L << attempt);
         CountDownLatch before = new CountDownLatch(seeds.size());
         CompletableFuture<Void> restarted = new CompletableFuture<>();
         ExecutorService workers = Executors.newFixedThreadPool(seeds.size());
@@ -83,7 +85,8 @@ public final class RandomSequences {
         try {
             List<CompletableFuture<Void>> all = seeds.stream()
                     .map(seed -> CompletableFuture.runAsync(
-                            () -> acrossRestart(seed, before, restarted).ifPresent(text -> found.put(seed, text)),
+                            () -> acrossRestart(seed, patience, before, restarted)
+                                    .ifPresent(text -> found.put(seed, text)),
                             workers))
                     .toList();
             before.await();
@@ -102,7 +105,8 @@ public final class RandomSequences {
         }
     }
 
-    private Optional<String> acrossRestart(long seed, CountDownLatch before, CompletableFuture<Void> restarted) {
+    private Optional<String> acrossRestart(
+            long seed, Duration patience, CountDownLatch before, CompletableFuture<Void> restarted) {
         Sequence sequence = Sequence.of(seed);
         List<String> steps = new ArrayList<>(sequence.steps());
         // with so many at once, Kafka takes longer to follow a change of settings
@@ -110,7 +114,7 @@ public final class RandomSequences {
         steps.add(new SplittableRandom(seed).nextInt(steps.size()) + 1, "restart all");
         AtomicBoolean arrived = new AtomicBoolean();
         try {
-            return run(sequence.title(), steps, MUCH_PATIENCE, allowedAfterRestart, () -> {
+            return run(sequence.title(), steps, patience, allowedAfterRestart, () -> {
                         arrived.set(true);
                         before.countDown();
                         restarted.join();
