@@ -92,9 +92,8 @@ public final class HungDiskHandler implements Handler {
     @Override
     public CompletionStage<ApiMessage> handle(Request request, Session session) {
         PrivateMessage message = (PrivateMessage) request.body();
-        CompletableFuture<ApiMessage> response = handler.handle(request, session)
-                .thenApply(original -> (ApiMessage) original)
-                .toCompletableFuture();
+        CompletableFuture<ApiMessage> response =
+                handler.handle(request, session).toCompletableFuture().copy();
         watch(message.api(), response, PATIENCE_MS + drainMs(message.body()));
         return response.thenApply(original -> {
             List<DiskHang> hangs = disks.all();
