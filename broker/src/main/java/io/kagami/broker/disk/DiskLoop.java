@@ -50,6 +50,7 @@ public final class DiskLoop implements AutoCloseable {
     private record Report(List<FullDisks.Disk> disks, long receivedMs) {}
 
     private final Cluster cluster;
+    private final IsrShrinks isrs;
     private final Path metadataDir;
     private final LongSupplier nowMs;
     private final Map<Path, DiskSpace> spaces = new LinkedHashMap<>();
@@ -76,6 +77,7 @@ public final class DiskLoop implements AutoCloseable {
     public DiskLoop(
             Cluster cluster, List<Path> logDirs, Path metadataDir, LongSupplier floorSetting, LongSupplier nowMs) {
         this.cluster = cluster;
+        this.isrs = new IsrShrinks(cluster);
         this.metadataDir = metadataDir;
         this.nowMs = nowMs;
         logDirs.forEach(path ->
@@ -127,6 +129,9 @@ public final class DiskLoop implements AutoCloseable {
             if (calls != null && (reportedFull || !full.isEmpty())) {
                 reportedFull = !full.isEmpty();
                 cluster.image().brokers().all().forEach(broker -> send(broker, full));
+            }
+            if (calls != null) {
+                isrs.propose(partitions);
             }
         } catch (RuntimeException e) {
             LOG.error("Checking the free disk space failed; it is retried", e);

@@ -33,6 +33,7 @@ final class ReplicationAuditor {
         NEW_START,
         RECREATION,
         UNCLEAN_ELECTION,
+        LEADER_RESIGNED,
         OLDER_COPY,
         SNAPSHOT_RESTORED
     }

@@ -306,6 +306,18 @@ final class SimBroker {
                 });
     }
 
+    private Optional<IsrChange> shrinkForFullDisks(SimReplica replica) {
+        return image().partition(replica.id)
+                .filter(partition -> partition.ledBy(id))
+                .flatMap(partition -> world.fullDisks(id)
+                        .shrinkIsr(
+                                image().brokers(),
+                                replica.id,
+                                partition,
+                                SimCluster.MIN_ISR,
+                                replica.state.apart(true)));
+    }
+
     private void changeIsrs() {
         if (changingIsrs) {
             return;
@@ -313,6 +325,7 @@ final class SimBroker {
         Map<SimReplica, IsrChange> changes = new LinkedHashMap<>();
         replicas.values().stream().filter(replica -> !replica.offline).forEach(replica -> replica.state
                 .isrChange(image().brokers(), world.nowMs, LAG_MAX_MS)
+                .or(() -> shrinkForFullDisks(replica))
                 .ifPresent(change -> changes.put(replica, change)));
         if (!changes.isEmpty()) {
             changingIsrs = true;
@@ -323,6 +336,9 @@ final class SimBroker {
                     changes.keySet().removeIf(replica -> replicas.get(replica.id) != replica);
                     changes.forEach((replica, change) -> {
                         replica.state.onIsrChangeDecided(change);
+                        if (!change.members().containsKey(id)) {
+                            world.auditor.note(Occurrence.LEADER_RESIGNED);
+                        }
                         replica.audit();
                     });
                 }

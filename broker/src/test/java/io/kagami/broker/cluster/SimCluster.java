@@ -15,6 +15,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
 import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
 import io.kagami.broker.core.cluster.ReplicationChange.Reassignment;
 import io.kagami.broker.core.replication.DirectoryStamp;
+import io.kagami.broker.core.replication.FullDisks;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -22,6 +23,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.concurrent.CompletionStage;
@@ -43,6 +45,7 @@ final class SimCluster {
     static final int MIN_ISR = 2;
 
     static final long TICK_MS = 100;
+    private static final long FULL_DISK_MS = 3_000;
     private static final Uuid TOPIC = new Uuid(7, 7);
     static final List<PartitionId> PARTITIONS = List.of(
             new PartitionId(TOPIC, 0),
@@ -219,6 +222,15 @@ final class SimCluster {
 
     boolean clientWrites(int leader, PartitionId partition) {
         return producing && operator.clientsReach(leader, partition) && random.nextInt(3) == 0;
+    }
+
+    /** The full disks that a node knows of. Now and then one is full, and the nodes disagree about when. */
+    FullDisks fullDisks(int viewer) {
+        long period = (nowMs + viewer * 700L) / FULL_DISK_MS;
+        int node = (int) (period / 4 % running.length);
+        return faulty && period % 4 == 0
+                ? new FullDisks(List.of(new FullDisks.Disk(node, "", true, true, Optional.empty())))
+                : FullDisks.NONE;
     }
 
     int diskDelayMs() {

@@ -111,7 +111,14 @@ final class PartitionChange {
 
     void changeIsr(int proposer, IsrChange change) {
         Map<Integer, Long> members = change.members();
-        if (leader != proposer || change.partitionEpoch() != before.partitionEpoch() || !members.containsKey(leader)) {
+        if (leader != proposer || change.partitionEpoch() != before.partitionEpoch()) {
+            return;
+        }
+        // A leader may resign in favor of enough in-sync followers, as it does when its disk is full.
+        boolean mayResign = brokers.tracksDamage()
+                && isr.containsAll(members.keySet())
+                && members.size() >= policy.minIsr(replicas.size() - adding.size());
+        if (!members.containsKey(leader) && !mayResign) {
             return;
         }
         for (Map.Entry<Integer, Long> member : members.entrySet()) {

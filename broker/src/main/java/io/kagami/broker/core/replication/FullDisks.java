@@ -1,8 +1,10 @@
 package io.kagami.broker.core.replication;
 
+import io.kagami.broker.core.cluster.Brokers;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -92,38 +94,29 @@ public record FullDisks(List<Disk> disks) {
     }
 
     /**
-     * Removes from a new ISR the members that a full disk would make the others wait for, as long as the minimum remains. These are a follower
-     * that has stopped behind the leader, and a leader that takes no records while enough followers could.
+     * The change by which a leader removes the members that a full disk would make the others wait for, as long as the minimum remains. These
+     * are a follower that has stopped behind the leader, and the leader itself if it takes no records while enough followers could. The change
+     * adds no member, so the high watermark need not know of it before it is applied.
      *
-     * @param members the ISR that the followers' progress calls for
-     * @param behind whether a follower lacks records of the leader
-     * @param mayResign whether the cluster accepts an ISR without its leader
+     * @param behind the followers that lack records of the leader
      */
-    Set<Integer> trimIsr(
-            Set<Integer> members,
-            PartitionId id,
-            PartitionImage partition,
-            int minIsr,
-            IntPredicate behind,
-            boolean mayResign) {
-        if (isEmpty()) {
-            return members;
-        }
+    public Optional<IsrChange> shrinkIsr(
+            Brokers brokers, PartitionId id, PartitionImage partition, int minIsr, List<Integer> behind) {
         int leader = partition.leader();
-        if (mayResign && any(leader, id, Disk::lasting)) {
-            Set<Integer> successors = filter(
-                    members,
-                    replica -> partition.isr().contains(replica) && !isFull(replica, id) && !behind.test(replica));
-            if (successors.size() >= minIsr) {
-                return successors;
-            }
+        Set<Integer> successors = filter(partition.isr(), replica -> !isFull(replica, id) && !behind.contains(replica));
+        Set<Integer> members = brokers.tracksDamage() && any(leader, id, Disk::lasting) && successors.size() >= minIsr
+                ? successors
+                : filter(partition.isr(), replica -> !isExhausted(replica, id) || !behind.contains(replica));
+        if (members.size() < minIsr || members.size() == partition.isr().size()) {
+            return Optional.empty();
         }
-        Set<Integer> following =
-                filter(members, replica -> replica == leader || !isExhausted(replica, id) || !behind.test(replica));
-        return following.size() >= minIsr ? following : members;
+        return Optional.of(new IsrChange(
+                id,
+                partition.partitionEpoch(),
+                members.stream().collect(Collectors.toUnmodifiableMap(replica -> replica, brokers::epoch))));
     }
 
-    private static Set<Integer> filter(Set<Integer> replicas, IntPredicate test) {
+    private static Set<Integer> filter(List<Integer> replicas, IntPredicate test) {
         return replicas.stream().filter(test::test).collect(Collectors.toSet());
     }
 
