@@ -115,6 +115,15 @@ groups:
           summary: "{{ $value }} partitions have replicas out of sync."
           remedy: "List them with kafka-topics.sh --describe --under-replicated-partitions, and check the missing nodes and their disks."
 
+      - alert: KagamiDiskHung
+        expr: kagami_disk_stall_seconds > 10
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A disk call in {{ $labels.directory }} of {{ $labels.instance }} has not returned for {{ $value | humanizeDuration }}."
+          remedy: "Check the disk, its mount and the kernel log. If the call does not return, kill the node, and repair or replace the disk."
+
       - alert: KagamiLogDirectoryFailed
         expr: kagami_log_directory_logs_offline > 0 or kagami_log_directory_troubled > 0
         for: 1m

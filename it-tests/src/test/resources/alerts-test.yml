@@ -20,6 +20,7 @@ tests:
       - {series: 'kagami_offline_partitions{job="kagami"}', values: 0 0 1x20}
       - {series: 'kagami_under_min_isr_partitions{job="kagami"}', values: 0 0 1x20}
       - {series: 'kagami_under_replicated_partitions{job="kagami"}', values: 0 0 1x20}
+      - {series: 'kagami_disk_stall_seconds{job="kagami"}', values: 0 9 11x20}
       - {series: 'kagami_log_directory_troubled{job="kagami"}', values: 0 0 1x20}
       - {series: 'kagami_log_directory_free_bytes{job="kagami"}', values: 11 11 9x20}
       - {series: 'kagami_log_directory_capacity_bytes{job="kagami"}', values: 100x22}
@@ -43,6 +44,7 @@ tests:
           - {labels: '{alertname="KagamiNoController"}', value: 1}
           - {labels: '{alertname="KagamiPartitionsOffline"}', value: 1}
           - {labels: '{alertname="KagamiUnderMinIsr"}', value: 1}
+          - {labels: '{alertname="KagamiDiskHung"}', value: 1}
           - {labels: '{alertname="KagamiLogDirectoryFailed"}', value: 1}
           - {labels: '{alertname="KagamiDiskNearFloor"}', value: 1}
       - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
