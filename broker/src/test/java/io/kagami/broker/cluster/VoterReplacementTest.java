@@ -11,6 +11,7 @@ import io.kagami.raft.StoreFault;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -92,10 +94,8 @@ class VoterReplacementTest {
                 0);
     }
 
-    private static void await(BooleanSupplier condition) throws InterruptedException {
-        while (!condition.getAsBoolean()) {
-            Thread.sleep(20);
-        }
+    private static void await(BooleanSupplier condition) {
+        Awaitility.await().atMost(Duration.ofSeconds(60)).until(condition::getAsBoolean);
     }
 
     private QuorumHealth health() {
@@ -103,8 +103,7 @@ class VoterReplacementTest {
     }
 
     @Test
-    void aRolledBackNodeStartsUnderANewDirectoryIdAndVotesOnceItHasRegistered()
-            throws IOException, InterruptedException {
+    void aRolledBackNodeStartsUnderANewDirectoryIdAndVotesOnceItHasRegistered() throws IOException {
         VOTERS.keySet().stream()
                 .map(id -> CompletableFuture.runAsync(() -> register(start(id, "m" + id)), starts))
                 .toList()
