@@ -38,6 +38,11 @@ class FullTierGroupsTest {
     }
 
     @Test
+    void noGroupIsDefinedTwice() {
+        assertThat(ci("group").ok().out().lines()).doesNotHaveDuplicates();
+    }
+
+    @Test
     void aNewClassIsInTheGroupOther() {
         assertThat(groupsOf("UnassignedIT")).containsExactly("other");
         assertThat(groupsOf("UnassignedTest")).containsExactly("other");
