@@ -80,7 +80,7 @@ final class ClusterMember implements AutoCloseable {
     }
 
     LocalNode localNode(DirectoryEvidence evidence) {
-        return new LocalNode(cluster.nodeId(), nowMs, files.watermarks(), evidence);
+        return new LocalNode(cluster.nodeId(), nowMs, files.watermarks(cluster.image()), evidence);
     }
 
     ReplicationThrottle leaderThrottle() {
@@ -94,7 +94,7 @@ final class ClusterMember implements AutoCloseable {
 
     void checkpoint(PartitionTable partitions) {
         try {
-            files.checkpoint(partitions.replicas());
+            files.checkpoint(cluster.image().index(), partitions.replicas());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -1,5 +1,6 @@
 package io.kagami.broker.replication;
 
+import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.broker.partition.Partition.Mode;
@@ -43,23 +44,35 @@ public final class ReplicationFiles {
         write(CLEAN_EPOCH, List.of(Long.toString(brokerEpoch)));
     }
 
-    public Map<PartitionId, Watermarks> watermarks() {
-        return read(WATERMARKS, ReplicationFiles::parseWatermarks, Map.of());
+    /** Leaves out those that were stored before their topic was created: a mirror re-creates a topic with the same id. */
+    public Map<PartitionId, Watermarks> watermarks(ClusterImage image) {
+        return read(WATERMARKS, lines -> parseWatermarks(lines, image), Map.of());
     }
 
-    private static Map<PartitionId, Watermarks> parseWatermarks(List<String> lines) {
+    private static Map<PartitionId, Watermarks> parseWatermarks(List<String> lines, ClusterImage image) {
         Map<PartitionId, Watermarks> all = new HashMap<>();
         for (String line : lines) {
             String[] fields = line.split(" ");
+            Uuid topicId = Uuid.fromString(fields[0]);
+            long index = fields.length > 4 ? Long.parseLong(fields[4]) : Long.MAX_VALUE;
+            if (image.topic(topicId)
+                    .filter(topic -> topic.incarnation() > index)
+                    .isPresent()) {
+                continue;
+            }
             all.put(
-                    new PartitionId(Uuid.fromString(fields[0]), Integer.parseInt(fields[1])),
+                    new PartitionId(topicId, Integer.parseInt(fields[1])),
                     new Watermarks(Long.parseLong(fields[2]), Long.parseLong(fields[3])));
         }
         return all;
     }
 
-    /** Stores the watermarks of replicated partitions, if they have changed. */
-    public synchronized void checkpoint(Collection<Replica> replicas) throws IOException {
+    /**
+     * Stores the watermarks of replicated partitions, if they have changed.
+     *
+     * @param index of an image that the replicas had followed before they were listed
+     */
+    public synchronized void checkpoint(long index, Collection<Replica> replicas) throws IOException {
         Map<PartitionId, Watermarks> now = new HashMap<>();
         for (Replica replica : replicas) {
             if (replica.role().image().replicas().size() > 1 && replica.mode() != Mode.OFFLINE) {
@@ -73,7 +86,7 @@ public final class ReplicationFiles {
                             .map(each -> each.getKey().topicId() + " "
                                     + each.getKey().partition() + " "
                                     + each.getValue().high() + " "
-                                    + each.getValue().lastStable())
+                                    + each.getValue().lastStable() + " " + index)
                             .toList());
             written = now;
         }

@@ -113,7 +113,7 @@ final class SimBroker {
         this.id = id;
         this.storage = storage;
         this.proposals = new Proposals(world.random.nextLong());
-        this.machine = new ClusterMachine(proposals, unpublished::add);
+        this.machine = new ClusterMachine(proposals, unpublished::add, id % 2 == 0 ? 2 : ClusterMachine.WAITING_MAX);
         RaftConfig config = RaftConfig.founding(new Node(id, new UUID(1, id), Integer.toString(id)), SimCluster.VOTERS)
                 .withLimits(LIMITS);
         this.raft = new Replica(

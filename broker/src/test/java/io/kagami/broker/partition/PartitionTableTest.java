@@ -27,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -323,6 +324,21 @@ class PartitionTableTest {
         assertThat(partition(0).topicId()).isEqualTo(other);
         assertThat(partition(0).highWatermark()).isZero();
         assertThat(table.get(ID, 0)).isEmpty();
+    }
+
+    @Test
+    void oneChangeThatDeletesAndRecreatesATopicWithTheSameIdEmptiesAllItsLogs() throws Exception {
+        List<Integer> epochs = Collections.nCopies(70, 0);
+        apply(image.with(new TopicImage("t", ID, 1, epochs, Map.of(), null, null, Uuid.ZERO_UUID, 0, Set.of())));
+        List<Partition> deleted = List.copyOf(table.all());
+        for (Partition partition : deleted) {
+            get(partition.append(batch(0, -1)));
+        }
+        apply(image.with(new TopicImage("t", ID, 9, epochs, Map.of(), null, null, Uuid.ZERO_UUID, 0, Set.of())));
+
+        assertThat(table.all()).hasSize(70).allMatch(partition -> partition.highWatermark() == 0);
+        assertThat(deleted).allMatch(partition -> partition.tenure() == Partition.NOT_LEADER);
+        assertThat(get(partition(69).append(batch(0, -1))).baseOffset()).isZero();
     }
 
     @Test
