@@ -257,7 +257,7 @@ public final class Broker implements AutoCloseable {
                         live.now().recoveryThreads()));
         dataDirectories = logs;
         missing.set("recording the state of the log directories in the metadata");
-        DirectoryAuditLoop audit = begun("directory audit", member.auditOf(logs, fatal));
+        DirectoryAuditLoop audit = begun("directory audit", member.auditOf(logs, diskWatch.watch(), fatal));
         audit.start();
         missing.set("opening the partitions");
         begun("connections", server::closeConnections);

@@ -15,6 +15,9 @@ import io.kagami.broker.replication.ReplicationLoop;
 import io.kagami.broker.replication.ReplicationThrottle;
 import io.kagami.broker.replication.StampFile;
 import io.kagami.log.LogDirectory;
+import io.kagami.log.disk.DiskWatch;
+import io.kagami.log.disk.FileDisk;
+import io.kagami.log.disk.WatchedDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
@@ -48,7 +51,7 @@ final class ClusterMember implements AutoCloseable {
         if (!cluster.image().brokers().singleNode()) {
             ControllerLink.requireListener(network);
         }
-        new StampFile(cluster.image().clusterId(), config.nodeId()).refuseForeign(config.logDirs());
+        new StampFile(new FileDisk(), cluster.image().clusterId(), config.nodeId()).refuseForeign(config.logDirs());
         this.cluster = cluster;
         this.nowMs = nowMs;
         this.files = new ReplicationFiles(config.metadataDir());
@@ -75,8 +78,10 @@ final class ClusterMember implements AutoCloseable {
         this.loop = new ReplicationLoop(cluster, settings, network, brokerEpoch, nowMs, fatal);
     }
 
-    DirectoryAuditLoop auditOf(LogDirectory logs, BiConsumer<String, Throwable> fatal) {
-        return new DirectoryAuditLoop(cluster, brokerEpoch, logs, fatal);
+    DirectoryAuditLoop auditOf(LogDirectory logs, DiskWatch watch, BiConsumer<String, Throwable> fatal) {
+        StampFile stamps = new StampFile(
+                new WatchedDisk(new FileDisk(), watch), cluster.image().clusterId(), cluster.nodeId());
+        return new DirectoryAuditLoop(cluster, brokerEpoch, logs, stamps, fatal);
     }
 
     LocalNode localNode(DirectoryEvidence evidence) {

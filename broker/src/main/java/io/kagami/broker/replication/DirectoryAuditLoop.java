@@ -43,16 +43,14 @@ public final class DirectoryAuditLoop implements DirectoryEvidence, AutoCloseabl
     private CompletableFuture<Set<Path>> queuedStamp;
 
     public DirectoryAuditLoop(
-            RaftCluster cluster, long brokerEpoch, LogDirectory logs, BiConsumer<String, Throwable> fatal) {
+            RaftCluster cluster,
+            long brokerEpoch,
+            LogDirectory logs,
+            StampFile stamps,
+            BiConsumer<String, Throwable> fatal) {
         this.cluster = cluster;
         this.fatal = fatal;
-        this.audit = new DirectoryAudit(
-                cluster.nodeId(),
-                brokerEpoch,
-                logs,
-                new StampFile(cluster.image().clusterId(), cluster.nodeId()),
-                cluster::image,
-                this::commit);
+        this.audit = new DirectoryAudit(cluster.nodeId(), brokerEpoch, logs, stamps, cluster::image, this::commit);
     }
 
     /** Blocks until the metadata has all losses and the new stamps. No log may be created or used before. */

@@ -4,7 +4,6 @@ import io.kagami.broker.core.replication.DirectoryStamp;
 import io.kagami.log.LogDirectories;
 import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
-import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.FileReason;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,11 +23,12 @@ public final class StampFile {
     private static final Pattern CONTENT = Pattern.compile(
             "version=1\ncluster.id=([\\w-]{1,64})\nnode.id=(\\d{1,10})\ndirectory.id=([\\w-]{22})\nstamp=(\\d{1,18})\n");
 
-    private final Disk disk = new FileDisk();
+    private final Disk disk;
     private final String clusterId;
     private final int nodeId;
 
-    public StampFile(String clusterId, int nodeId) {
+    public StampFile(Disk disk, String clusterId, int nodeId) {
+        this.disk = disk;
         this.clusterId = clusterId;
         this.nodeId = nodeId;
     }

@@ -9,6 +9,7 @@ import io.kagami.broker.core.cluster.TestCluster;
 import io.kagami.log.LogDirectories;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
+import io.kagami.log.disk.FileDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DirectoryAuditTest {
     private static final LogName LOG = new LogName("t", 0);
 
-    private final StampFile file = new StampFile("cluster", 1);
+    private final StampFile file = new StampFile(new FileDisk(), "cluster", 1);
     private TestCluster cluster = TestCluster.of(3).withTopic("t", 2, 1, 2, 3);
 
     @TempDir
@@ -207,10 +208,11 @@ class DirectoryAuditTest {
     void theLogsOfAnotherNodeOrClusterAreRefused() throws IOException {
         start();
         file.refuseForeign(directories);
-        for (StampFile other : List.of(new StampFile("cluster", 2), new StampFile("other", 1))) {
+        for (StampFile other :
+                List.of(new StampFile(new FileDisk(), "cluster", 2), new StampFile(new FileDisk(), "other", 1))) {
             assertThatThrownBy(() -> other.refuseForeign(directories)).isInstanceOf(IOException.class);
         }
         remove(data.resolve(LOG.toString()));
-        new StampFile("cluster", 2).refuseForeign(directories);
+        new StampFile(new FileDisk(), "cluster", 2).refuseForeign(directories);
     }
 }
