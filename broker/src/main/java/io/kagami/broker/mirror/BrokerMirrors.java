@@ -133,7 +133,14 @@ public final class BrokerMirrors implements AutoCloseable {
         LocalBroker local = new LocalBroker(cluster, partitions, salvage, changes);
         RunningMirrors engine = new RunningMirrors(
                 local,
-                new ClusterMetadataPort(cluster, configProblem, configDefault, store.topicReplicas(), cleaning, acls),
+                new ClusterMetadataPort(
+                        cluster,
+                        configProblem,
+                        configDefault,
+                        store.topicReplicas(),
+                        cleaning,
+                        acls,
+                        partitions::fullDisks),
                 states,
                 ledger,
                 new ClusterGroups(cluster, calls, groups, local),

@@ -7,7 +7,9 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
 import io.kagami.broker.core.cluster.ClusterRules;
 import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.broker.partition.CleaningGate;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
@@ -16,6 +18,7 @@ import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.MirrorError;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -40,6 +44,7 @@ final class ClusterMetadataPort implements LocalCluster {
     private final Leadership leadership;
     private final CleaningGate cleaning;
     private final LocalAcls acls;
+    private final Supplier<FullDisks> fullDisks;
 
     /**
      * @param configProblem of a topic key and value: null, or why a topic can't have it
@@ -52,7 +57,9 @@ final class ClusterMetadataPort implements LocalCluster {
             UnaryOperator<String> configDefault,
             int replicationFactor,
             CleaningGate cleaning,
-            LocalAcls acls) {
+            LocalAcls acls,
+            Supplier<FullDisks> fullDisks) {
+        this.fullDisks = fullDisks;
         this.acls = acls;
         this.cleaning = cleaning;
         this.cluster = cluster;
@@ -284,5 +291,15 @@ final class ClusterMetadataPort implements LocalCluster {
     @Override
     public LocalAcls acls() {
         return acls;
+    }
+
+    @Override
+    public boolean lacksSpace(MirrorPartition partition) {
+        return fullDisks.get().blocks(cluster.image(), new PartitionId(partition.topicId(), partition.partition()));
+    }
+
+    @Override
+    public Optional<String> fullDisks() {
+        return fullDisks.get().describe();
     }
 }

@@ -71,18 +71,6 @@ final class LocalBroker implements LocalPartitions {
     }
 
     @Override
-    public boolean lacksSpace(MirrorPartition partition) {
-        return partitions
-                .fullDisks()
-                .blocks(partitions.image(), new PartitionId(partition.topicId(), partition.partition()));
-    }
-
-    @Override
-    public Optional<String> fullDisks() {
-        return partitions.fullDisks().describe();
-    }
-
-    @Override
     public Optional<CompletionStage<Void>> pendingWrites(MirrorPartition partition) {
         return partitions
                 .get(partition.topicId(), partition.partition())

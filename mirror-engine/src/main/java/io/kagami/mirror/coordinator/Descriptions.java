@@ -63,7 +63,7 @@ final class Descriptions {
 
     private String summary(StatusSnapshot statuses, List<String> notes) {
         List<String> sentences = new ArrayList<>(List.of(source.status()));
-        mirror.local().fullDisks().ifPresent(sentences::add);
+        mirror.cluster().fullDisks().ifPresent(sentences::add);
         statuses.all()
                 .map(part -> part.fetch().slowedBy())
                 .filter(Objects::nonNull)

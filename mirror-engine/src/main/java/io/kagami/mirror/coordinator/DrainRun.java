@@ -271,10 +271,10 @@ final class DrainRun {
     }
 
     private String fullDisks(String topic) {
-        return mirror.local()
+        return mirror.cluster()
                 .fullDisks()
                 .filter(disks -> statuses.of(topic).stream()
-                        .anyMatch(part -> mirror.local().lacksSpace(part.id())))
+                        .anyMatch(part -> mirror.cluster().lacksSpace(part.id())))
                 .map(disks -> "; " + disks + ". A stop without --drain needs no space")
                 .orElse("");
     }

@@ -162,7 +162,7 @@ final class ReadinessCheck {
                 lagsMs.accept(lagMs);
                 if (part.reportedPhase() != Phase.MIRRORING
                         || part.log().isEmpty()
-                        || (lag < 0 && mirror.local().lacksSpace(id))) {
+                        || (lag < 0 && mirror.cluster().lacksSpace(id))) {
                     String state = part.stateName()
                             + (part.details().isEmpty() ? "" : " (" + String.join("; ", part.details()) + ")");
                     states.computeIfAbsent(state, key -> new ArrayList<>()).add(id.toString());

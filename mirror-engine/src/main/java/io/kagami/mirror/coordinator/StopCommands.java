@@ -246,7 +246,7 @@ final class StopCommands {
                 ? "all partitions are writable, but the receipt is not written yet"
                 : "the stop is recorded and still in progress; not all partitions are writable yet"
                         + (notes.isEmpty() ? "" : " (" + notes + ")");
-        missing += mirror.local().fullDisks().map(disks -> "; " + disks).orElse("");
+        missing += mirror.cluster().fullDisks().map(disks -> "; " + disks).orElse("");
         String quorum = mirror.leadership().quorumProblem();
         return new TopicResult(
                 name, Errors.REQUEST_TIMED_OUT.code(), quorum.isEmpty() ? missing : missing + ". " + quorum);

@@ -43,7 +43,7 @@ final class FullLogs {
     private void check() {
         scheduled = false;
         for (PartitionFetch part : List.copyOf(held)) {
-            if (!part.isWanted() || !mirror.local().lacksSpace(part.id())) {
+            if (!part.isWanted() || !mirror.cluster().lacksSpace(part.id())) {
                 held.remove(part);
                 fetchers.attach(part);
             }

@@ -460,7 +460,7 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
         if (reportedPhase() == Phase.MIRRORING && !online) {
             details.add("not mirroring: the destination log is offline; see the server log");
         }
-        if (reportedPhase() == Phase.MIRRORING && mirror.local().lacksSpace(id)) {
+        if (reportedPhase() == Phase.MIRRORING && mirror.cluster().lacksSpace(id)) {
             details.add("takes no records, because a disk is full");
         }
         stall.filter(reason -> reason != Stall.FAILED)

@@ -131,4 +131,14 @@ public interface LocalCluster {
     CompletionStage<Void> pinSource(String mirror, String sourceClusterId);
 
     LocalAcls acls();
+
+    /** Whether a full disk, of any node, keeps the partition from taking records. Every node can tell. */
+    default boolean lacksSpace(MirrorPartition partition) {
+        return false;
+    }
+
+    /** Names the full disks of the cluster and the remedy; empty if there is none. */
+    default Optional<String> fullDisks() {
+        return Optional.empty();
+    }
 }

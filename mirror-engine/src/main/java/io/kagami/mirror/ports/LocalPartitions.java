@@ -55,16 +55,6 @@ public interface LocalPartitions {
         return 0;
     }
 
-    /** Whether a full disk, of any node, keeps the partition from taking records. Every node can tell. */
-    default boolean lacksSpace(MirrorPartition partition) {
-        return false;
-    }
-
-    /** Names the full disks of the cluster and the remedy; empty if there is none. */
-    default Optional<String> fullDisks() {
-        return Optional.empty();
-    }
-
     /** Completes after the writes that are queued for the log now; empty if there are none. */
     default Optional<CompletionStage<Void>> pendingWrites(MirrorPartition partition) {
         return Optional.empty();
