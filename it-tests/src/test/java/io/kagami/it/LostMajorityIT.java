@@ -133,7 +133,7 @@ class LostMajorityIT {
     private void assertRecoveredStateIsUsable() throws IOException {
         produce(app(), ORDERS);
         consume(app(), 2 * RECORDS);
-        assertThatThrownBy(() -> produce(app(), INVOICES)).hasRootCauseInstanceOf(TopicAuthorizationException.class);
+        assertThatThrownBy(() -> produce(app(), INVOICES)).isInstanceOf(TopicAuthorizationException.class);
         assertThat(receipts(INVOICES)).hasSize(1);
         assertThat(receipts(ORDERS)).hasSize(1);
         assertThat(step("kagami ledger").ok().out()).contains("QUORUM_RECOVERED");

@@ -94,6 +94,6 @@ public final class NodeProbe {
                 rejected ? Outcome.REJECTED : Outcome.SILENT,
                 cause instanceof TimeoutException
                         ? "no response within " + TIMEOUT_SECONDS + " s"
-                        : String.valueOf(cause.getMessage()));
+                        : rejected ? String.valueOf(cause.getMessage()) : Causes.rootMessage(cause));
     }
 }
