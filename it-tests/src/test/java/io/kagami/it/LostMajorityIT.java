@@ -36,6 +36,7 @@ class LostMajorityIT {
     private static final String SCRAM = "SCRAM-SHA-512";
     private static final int PARTITIONS = 3;
     private static final int RECORDS = 30;
+    private static final int KILLED = 128 + 9;
 
     @AutoClose
     private SecuredKafka prod;
@@ -57,6 +58,7 @@ class LostMajorityIT {
         nodes.node(3).kill9();
 
         step(RECOVER).ok();
+        killTheRecoveryAtEachFsync();
         step(RECOVER + " --yes").ok();
         nodes.node(1).start();
         step("kagami mirrors --stop --mirror prod --topics all").ok();
@@ -128,6 +130,29 @@ class LostMajorityIT {
                 .alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
                         "app", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096), Canary.password("app"))))
                 .all());
+    }
+
+    /** Each attempt continues from what the last one left, and gets one fsync further. */
+    private void killTheRecoveryAtEachFsync() {
+        if (!Cli.works("strace", "-V")) {
+            Announce.skipped("kills during a recovery", "strace is not installed");
+            return;
+        }
+        int kills = 0;
+        while (recoverUntilFsync(kills + 1).exitCode() == KILLED) {
+            kills++;
+        }
+        assertThat(kills).as("killed recoveries").isGreaterThan(1);
+    }
+
+    private Cli.Result recoverUntilFsync(int fsync) {
+        List<String> arguments =
+                new ArrayList<>(List.of("-f", "-qq", "-o", "/dev/null", "-e", "trace=fsync,fdatasync"));
+        arguments.addAll(List.of("-e", "inject=fsync,fdatasync:signal=KILL:when=" + fsync));
+        arguments.add(Checkout.distribution().resolve("bin/kagami").toString());
+        arguments.addAll(List.of(
+                "storage", "recover", "--config", nodes.node(1).configFile().toString(), "--yes"));
+        return Cli.run("strace", arguments, Map.of("KAGAMI_CDS", "off"), SOON.toSeconds());
     }
 
     private void assertRecoveredStateIsUsable() throws IOException {

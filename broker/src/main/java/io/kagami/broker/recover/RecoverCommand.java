@@ -5,11 +5,16 @@ import io.kagami.broker.ConfigFault;
 import io.kagami.broker.cluster.MetadataRecovery;
 import io.kagami.broker.command.CommandSyntax;
 import io.kagami.broker.config.PeerConfig;
+import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.Recovery;
+import io.kagami.broker.core.cluster.Recovery.Copy;
+import io.kagami.broker.core.replication.DirectoryStamp;
 import io.kagami.broker.peer.NodeProbe;
 import io.kagami.broker.peer.NodeProbe.Outcome;
+import io.kagami.broker.replication.StampFile;
+import io.kagami.log.disk.FileDisk;
 import io.kagami.raft.StoreFault;
 import io.kagami.raft.core.Member;
 import io.kagami.raft.core.Membership;
@@ -19,7 +24,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -117,7 +126,8 @@ public final class RecoverCommand {
         Membership founders = metadata.founders(others);
         SortedSet<Integer> survivors = MetadataRecovery.survivors(founders);
         ClusterState state = metadata.state();
-        Recovery recovery = new Recovery(state, config.nodeId(), survivors, id -> hasLog(state, id));
+        Map<Path, Copy> directories = inspectDirectories(state);
+        Recovery recovery = new Recovery(state, config.nodeId(), survivors, id -> onDisk(directories, state, id));
         if (recovery.brokers().isEmpty()) {
             throw new StoreFault("Node " + config.nodeId() + " is not registered as a broker, so it cannot host the"
                     + " partitions. Name the surviving brokers with --survivors.");
@@ -151,9 +161,26 @@ public final class RecoverCommand {
         }
     }
 
-    private boolean hasLog(ClusterState state, PartitionId id) {
+    /** The metadata can call a replica in sync although its directory is an older copy. */
+    private Map<Path, Copy> inspectDirectories(ClusterState state) throws IOException {
+        StampFile stamps = new StampFile(new FileDisk(), state.clusterId(), config.nodeId());
+        stamps.refuseForeign(config.logDirs());
+        Optional<BrokerImage> self = state.brokers().node(config.nodeId());
+        Map<Path, Copy> directories = new HashMap<>();
+        for (Path directory : config.logDirs()) {
+            boolean current = self.isEmpty() || DirectoryStamp.isCurrent(stamps.read(directory), self.get());
+            directories.put(directory, current ? Copy.COMPLETE : Copy.INCOMPLETE);
+        }
+        return directories;
+    }
+
+    private static Copy onDisk(Map<Path, Copy> directories, ClusterState state, PartitionId id) {
         String name = state.topic(id.topicId()).orElseThrow().name() + "-" + id.partition();
-        return config.logDirs().stream().anyMatch(directory -> Files.isDirectory(directory.resolve(name)));
+        return directories.entrySet().stream()
+                .filter(directory -> Files.isDirectory(directory.getKey().resolve(name)))
+                .map(Map.Entry::getValue)
+                .max(Comparator.naturalOrder())
+                .orElse(Copy.NONE);
     }
 
     /** One running node is enough to refuse: this node's list of voters may be out of date, or the other one may be recovered already. */

@@ -63,7 +63,7 @@ public final class StampFile {
     }
 
     /** Empty if the file is missing, corrupt or another node's. */
-    Optional<DirectoryStamp> read(Path directory) throws IOException {
+    public Optional<DirectoryStamp> read(Path directory) throws IOException {
         return parse(directory)
                 .filter(this::isOwn)
                 .map(content ->

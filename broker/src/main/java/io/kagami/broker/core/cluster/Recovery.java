@@ -9,7 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -35,17 +35,17 @@ public final class Recovery {
     private final ClusterState state;
     private final int self;
     private final Set<Integer> survivors;
-    private final Predicate<PartitionId> hasLog;
+    private final Function<PartitionId, Copy> onDisk;
 
     /**
      * @param survivors include {@code self}
-     * @param hasLog whether the log of a partition is on this node's disks
+     * @param onDisk the most that this node's directories can have of a partition: none if its log is missing, and not all in an older copy
      */
-    public Recovery(ClusterState state, int self, Set<Integer> survivors, Predicate<PartitionId> hasLog) {
+    public Recovery(ClusterState state, int self, Set<Integer> survivors, Function<PartitionId, Copy> onDisk) {
         this.state = state;
         this.self = self;
         this.survivors = Set.copyOf(survivors);
-        this.hasLog = hasLog;
+        this.onDisk = onDisk;
     }
 
     /** The surviving nodes with the broker role. The recovery needs at least one. */
@@ -73,14 +73,19 @@ public final class Recovery {
 
     public Copy copy(TopicImage topic, int number) {
         PartitionImage partition = topic.partition(number);
+        Copy local =
+                partition.replicas().contains(self) ? onDisk.apply(new PartitionId(topic.id(), number)) : Copy.NONE;
         List<Integer> holders = surviving(partition.replicas()).stream()
-                .filter(id -> id != self || hasLog.test(new PartitionId(topic.id(), number)))
+                .filter(id -> id != self || local != Copy.NONE)
                 .filter(id -> !mustEmpty(partition, id))
                 .toList();
         if (holders.isEmpty()) {
             return Copy.NONE;
         }
-        return eligible(partition).stream().anyMatch(holders::contains) ? Copy.COMPLETE : Copy.INCOMPLETE;
+        return eligible(partition).stream()
+                        .anyMatch(id -> holders.contains(id) && (id != self || local == Copy.COMPLETE))
+                ? Copy.COMPLETE
+                : Copy.INCOMPLETE;
     }
 
     /** A replica in the ISR empties its log only when all replicas do, which loses nothing. */

@@ -18,6 +18,8 @@ import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Recovers on node 1. */
 class RecoveryTest {
@@ -27,7 +29,7 @@ class RecoveryTest {
     private ClusterState state;
 
     private Copy recover(TestCluster cluster, Integer... survivors) {
-        Recovery recovery = new Recovery(cluster.state(), 1, Set.of(survivors), id -> true);
+        Recovery recovery = new Recovery(cluster.state(), 1, Set.of(survivors), id -> Copy.COMPLETE);
         state = ClusterSnapshot.decode(
                 ClusterSnapshot.encode(recovery.result(INDEX, new Uuid(9, NEW_DIRECTORY), 1234)));
         return recovery.copy(recovery.topics().get(0), 0);
@@ -114,12 +116,13 @@ class RecoveryTest {
         assertThat(kinds()).containsExactly(Kind.QUORUM_RECOVERED, Kind.LOG_LOST);
     }
 
-    @Test
-    void aLogThatIsNotOnTheDiskCountsAsLost() {
+    @ParameterizedTest
+    @EnumSource(Copy.class)
+    void aReplicaInTheIsrHasNoMoreThanItsDisk(Copy onDisk) {
         TestCluster cluster = TestCluster.of(3).withTopic("orders", 2, 1, 2, 3);
-        Recovery recovery = new Recovery(cluster.state(), 1, Set.of(1), id -> false);
+        Recovery recovery = new Recovery(cluster.state(), 1, Set.of(1), id -> onDisk);
 
-        assertThat(recovery.copy(recovery.topics().get(0), 0)).isEqualTo(Copy.NONE);
+        assertThat(recovery.copy(recovery.topics().get(0), 0)).isEqualTo(onDisk);
     }
 
     @Test
