@@ -54,8 +54,10 @@ class ClusterDamageIT {
             cluster.mirror(MIRROR, source, List.of(MIRRORED));
             cluster.nodes().createTopic(LOCAL, PARTITIONS, 3);
             ClientProperties toSource = ClientProperties.of("bootstrap.servers", source.bootstrap());
+            // The producer forgets its metadata while all nodes are down.
+            ClientProperties patient = cluster.nodes().client().with("max.block.ms", "120000");
             try (SteadyLoad events = new SteadyLoad(toSource, MIRRORED, PARTITIONS);
-                    SteadyLoad orders = new SteadyLoad(cluster.nodes().client(), LOCAL, PARTITIONS)) {
+                    SteadyLoad orders = new SteadyLoad(patient, LOCAL, PARTITIONS)) {
                 orders.awaitProgress();
                 for (int id : cluster.nodes().ids()) {
                     backUpWhileRunning(cluster, id);
