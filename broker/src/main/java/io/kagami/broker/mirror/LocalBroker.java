@@ -22,9 +22,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 
 /** The local logs as the mirror engine sees them: every call is posted to the partition's loop. Thread-safe. */
 final class LocalBroker implements LocalPartitions {
+    private static final AppendOutcome NOT_LEADER =
+            new AppendOutcome(Result.NOT_MIRRORED, new Position(-1, -1, -1, -1, -1, 0));
+
     private static final long COMMIT_TIMEOUT_MS = 10_000;
     /** A source that is faster than the followers would otherwise push them out of the ISR. */
     private static final long UNREPLICATED_BYTES_MAX = 32 << 20;
@@ -97,8 +101,12 @@ final class LocalBroker implements LocalPartitions {
     @Override
     public CompletionStage<AppendOutcome> appendMirrored(
             MirrorPartition partition, long expectedEndOffset, ByteBuffer batches) {
-        return on(partition, local -> local.appendMirrored(expectedEndOffset, batches)
-                .thenCompose(outcome -> pace(local, outcome)));
+        // The leadership can end between the engine's look at the log and its append.
+        return partitions
+                .get(partition.topicId(), partition.partition())
+                .map(local ->
+                        local.appendMirrored(expectedEndOffset, batches).thenCompose(outcome -> pace(local, outcome)))
+                .orElseGet(() -> CompletableFuture.completedFuture(NOT_LEADER));
     }
 
     /** Delays the outcome, for a bounded time, while the followers are far behind. */
@@ -273,7 +281,7 @@ final class LocalBroker implements LocalPartitions {
         Optional<Partition> local = partitions.get(partition.topicId(), partition.partition());
         if (local.isEmpty()) {
             return CompletableFuture.failedFuture(
-                    new IllegalStateException("partition " + partition + " is not on this broker"));
+                    new NotLeaderOrFollowerException("This broker does not lead " + partition + "."));
         }
         return work.apply(local.get());
     }

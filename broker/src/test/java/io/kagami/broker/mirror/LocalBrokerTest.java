@@ -1,6 +1,7 @@
 package io.kagami.broker.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.partition.Partition;
@@ -14,6 +15,7 @@ import io.kagami.mirror.ports.LocalPartitions.Result;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -23,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -81,10 +84,13 @@ class LocalBrokerTest {
         return partitions.get(ID, 0).orElseThrow();
     }
 
-    private CompletionStage<?> release() {
+    private LocalBroker broker() {
         return new LocalBroker(
-                        cluster, partitions, salvage, new MirrorChanges(cluster, InstantSource.system(), Runnable::run))
-                .closeMirror(new MirrorPartition("m", "t", ID, 0), true);
+                cluster, partitions, salvage, new MirrorChanges(cluster, InstantSource.system(), Runnable::run));
+    }
+
+    private CompletionStage<?> release() {
+        return broker().closeMirror(new MirrorPartition("m", "t", ID, 0), true);
     }
 
     private void start() {
@@ -96,6 +102,17 @@ class LocalBrokerTest {
         BatchBuilder batch = new BatchBuilder(Codec.NONE);
         batch.append(0, new byte[1], new byte[1]);
         assertThat(get(partition().appendMirrored(0, batch.build())).result()).isEqualTo(Result.APPENDED);
+    }
+
+    @Test
+    void aPartitionThatIsNoLongerLedRefusesTheEngineWithAnExpectedOutcome() {
+        MirrorPartition gone = new MirrorPartition("m", "t", ID, 0);
+        get(release());
+        get(cluster.deleteTopic(ID));
+
+        assertThat(get(broker().appendMirrored(gone, 0, ByteBuffer.allocate(0))).result())
+                .isEqualTo(Result.NOT_MIRRORED);
+        assertThatThrownBy(() -> get(broker().times(gone, 0))).hasCauseInstanceOf(NotLeaderOrFollowerException.class);
     }
 
     @Test
