@@ -54,6 +54,11 @@ public record LeaderResponse(
         }
     }
 
+    /** Whether the follower must truncate its log. Such a response's records are not read. */
+    public boolean truncates() {
+        return outOfRange || diverging != null;
+    }
+
     LeaderResponse withoutRecords() {
         return new LeaderResponse(
                 leaderEpoch,

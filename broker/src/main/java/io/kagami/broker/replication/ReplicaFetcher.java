@@ -47,6 +47,9 @@ final class ReplicaFetcher {
     /** A follower without room discards the records, but must still learn the leader's log start offset. */
     private static final long FULL_DISK_MS = 3_000;
 
+    /** A truncation waits for the metadata quorum, which the other partitions of the fetch must not do for long. */
+    private static final long TRUNCATION_WAIT_MS = 200;
+
     /** A replica, and the leader epoch in which it follows this leader. */
     record Assignment(Replica replica, int leaderEpoch) {}
 
@@ -279,14 +282,25 @@ final class ReplicaFetcher {
         if (context.throttle().applies(assignment.replica(), context.self())) {
             context.throttle().spend(records.remaining());
         }
-        return assignment
+        LeaderResponse response = LeaderResponse.of(asked.leaderEpoch(), asked.offset(), data, records);
+        if (response.truncates()) {
+            session.remove(id);
+        }
+        CompletableFuture<?> applied = assignment
                 .replica()
-                .replicate(LeaderResponse.of(asked.leaderEpoch(), asked.offset(), data, records))
+                .replicate(response)
                 .handle((done, failure) -> {
                     onApplied(id, assignment, failure);
                     return null;
                 })
                 .toCompletableFuture();
+        if (!response.truncates()) {
+            return applied;
+        }
+        CompletableFuture<Void> waited = new CompletableFuture<>();
+        context.schedule(() -> waited.complete(null), TRUNCATION_WAIT_MS);
+        applied.thenRun(this::pump);
+        return CompletableFuture.anyOf(applied, waited);
     }
 
     private synchronized void onApplied(PartitionId id, Assignment assignment, Throwable failure) {
