@@ -60,11 +60,15 @@ final class DirectoryAudit {
         this.commit = commit;
     }
 
-    /** At a start: the hosted replicas without a log. None is known while a directory is offline, because it may have them. */
-    Set<PartitionId> missingLogs() {
+    /**
+     * At a start: the hosted replicas without a log. None is known while a directory is offline, because it may have them.
+     *
+     * @param hadRecords a single node reports only these, so that a crash before a log's creation is not recorded as a loss
+     */
+    Set<PartitionId> missingLogs(Set<PartitionId> hadRecords) {
         ClusterImage image = images.get();
         Set<PartitionId> missing = new HashSet<>();
-        if (image.brokers().singleNode() || logs.incomplete().isPresent()) {
+        if (logs.incomplete().isPresent()) {
             return missing;
         }
         for (TopicImage topic : image.topics().values()) {
@@ -76,6 +80,9 @@ final class DirectoryAudit {
                     missing.add(new PartitionId(topic.id(), i));
                 }
             }
+        }
+        if (image.brokers().singleNode()) {
+            missing.retainAll(hadRecords);
         }
         return missing;
     }

@@ -53,9 +53,13 @@ public final class DirectoryAuditLoop implements DirectoryEvidence, AutoCloseabl
         this.audit = new DirectoryAudit(cluster.nodeId(), brokerEpoch, logs, stamps, cluster::image, this::commit);
     }
 
-    /** Blocks until the metadata has all losses and the new stamps. No log may be created or used before. */
-    public void start() {
-        submit(() -> audit.run(audit.missingLogs(), true)).join();
+    /**
+     * Blocks until the metadata has all losses and the new stamps. No log may be created or used before.
+     *
+     * @param hadRecords the replicas in the watermark checkpoint
+     */
+    public void start(Set<PartitionId> hadRecords) {
+        submit(() -> audit.run(audit.missingLogs(hadRecords), true)).join();
         thread.scheduleWithFixedDelay(
                 () -> submit(() -> audit.stampDue() ? audit.run(Set.of(), true) : Set.of()),
                 POLL_MS,

@@ -68,15 +68,18 @@ public final class ReplicationFiles {
     }
 
     /**
-     * Stores the watermarks of replicated partitions, if they have changed.
+     * Stores the watermarks, if they have changed. The entry of a sole or an offline replica is 0, and only shows that its log may have records.
      *
      * @param index of an image that the replicas had followed before they were listed
      */
     public synchronized void checkpoint(long index, Collection<Replica> replicas) throws IOException {
         Map<PartitionId, Watermarks> now = new HashMap<>();
         for (Replica replica : replicas) {
-            if (replica.role().image().replicas().size() > 1 && replica.mode() != Mode.OFFLINE) {
+            boolean offline = replica.mode() == Mode.OFFLINE;
+            if (!offline && replica.role().image().replicas().size() > 1) {
                 now.put(replica.id(), replica.watermarks(replica.view()));
+            } else if (offline || replica.view().endOffset() > 0) {
+                now.put(replica.id(), Watermarks.ZERO);
             }
         }
         if (!now.equals(written)) {

@@ -4,6 +4,8 @@ import static io.kagami.broker.core.cluster.TestCluster.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.broker.core.cluster.Incident;
+import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.TestCluster;
 import io.kagami.log.LogDirectories;
@@ -33,6 +35,8 @@ class DirectoryAuditTest {
 
     private final StampFile file = new StampFile(new FileDisk(), "cluster", 1);
     private TestCluster cluster = TestCluster.of(3).withTopic("t", 2, 1, 2, 3);
+
+    private Set<PartitionId> hadRecords = Set.of();
 
     @TempDir
     Path root;
@@ -69,7 +73,7 @@ class DirectoryAuditTest {
         cluster.restart(1, true);
         try (LogDirectories logs = open()) {
             DirectoryAudit audit = auditOf(logs, commit);
-            audit.run(audit.missingLogs(), true);
+            audit.run(audit.missingLogs(hadRecords), true);
             if (logs.get(LOG).isEmpty() && logs.incomplete().isEmpty()) {
                 logs.create(LOG, new UUID(1, 1), LogOptions.DEFAULT);
             }
@@ -202,6 +206,21 @@ class DirectoryAuditTest {
         assertThat(cluster.state().partition(PARTITION).orElseThrow().leaderEpoch())
                 .isEqualTo(1);
         assertThat(cluster.partition().leader()).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSingleNodeRecordsAMissingLogIfItHadRecords(boolean written) throws IOException {
+        cluster = TestCluster.of(1).withTopic("t", 1, 1);
+        start();
+        hadRecords = written ? Set.of(PARTITION) : Set.of();
+        remove(data);
+        start();
+        start();
+
+        assertThat(cluster.state().incidents().all())
+                .extracting(Incident::kind)
+                .isEqualTo(written ? List.of(Incident.Kind.LOG_LOST) : List.of());
     }
 
     @Test

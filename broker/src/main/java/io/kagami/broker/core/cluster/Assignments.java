@@ -1,6 +1,7 @@
 package io.kagami.broker.core.cluster;
 
 import io.kagami.broker.core.cluster.Incident.Affected;
+import io.kagami.broker.core.cluster.Incident.Kind;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
@@ -27,7 +28,8 @@ import java.util.function.Consumer;
 final class Assignments {
     private final ClusterState state;
     private final Map<String, List<PartitionImage>> changed = new HashMap<>();
-    private final List<Affected> lossy = new ArrayList<>();
+    private final List<Affected> uncleanlyElected = new ArrayList<>();
+    private final List<Affected> lostLogs = new ArrayList<>();
     private Brokers brokers;
     private Incidents incidents;
 
@@ -41,16 +43,15 @@ final class Assignments {
         return brokers;
     }
 
-    /** Includes one incident for all partitions that may have lost records by this change. */
+    /** Includes one incident of each kind for all partitions that may have lost records by this change. */
     Incidents incidents() {
-        return brokers.singleNode()
-                ? incidents.with(
-                        Incident.Kind.LOG_LOST, Incident.UNDATED, "the only log was missing or an older copy", lossy)
-                : incidents.with(
-                        Incident.Kind.UNCLEAN_ELECTION,
+        return incidents
+                .with(
+                        Kind.UNCLEAN_ELECTION,
                         Incident.UNDATED,
                         "no replica with all committed records could be elected",
-                        lossy);
+                        uncleanlyElected)
+                .with(Kind.LOG_LOST, Incident.UNDATED, "the only log was missing or an older copy", lostLogs);
     }
 
     List<TopicImage> changedTopics() {
@@ -158,7 +159,8 @@ final class Assignments {
         set(topic, number, after);
         if (change.lossy() && brokers.tracksDamage()) {
             PartitionImage.LogEnd end = before.logEnds().get(after.leader());
-            lossy.add(Affected.of(topic, number, after, end == null ? -1 : end.offset()));
+            (change.lostOnlyLog() ? lostLogs : uncleanlyElected)
+                    .add(Affected.of(topic, number, after, end == null ? -1 : end.offset()));
         }
     }
 

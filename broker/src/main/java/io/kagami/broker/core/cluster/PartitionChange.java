@@ -40,6 +40,7 @@ final class PartitionChange {
     private boolean bumped;
     private boolean uncleanRequested;
     private boolean lossy;
+    private boolean lostOnlyLog;
 
     /** @param brokers as they are after the record */
     PartitionChange(PartitionImage before, Brokers brokers, ReplicationPolicy policy) {
@@ -76,6 +77,7 @@ final class PartitionChange {
         if (brokers.singleNode()) {
             // A new leader epoch tells consumers that offsets are reused. A mirror fetches the same records again.
             lossy |= tracksLoss;
+            lostOnlyLog |= tracksLoss;
             bumped |= tracksLoss && !mirroring.readOnly();
             return;
         }
@@ -191,6 +193,11 @@ final class PartitionChange {
         return lossy;
     }
 
+    /** After {@link #result}: whether the cause of {@link #lossy} is the loss of the only replica's log. */
+    boolean lostOnlyLog() {
+        return lostOnlyLog;
+    }
+
     private PartitionImage build(int partitionEpoch) {
         int leaderEpoch = before.leaderEpoch() + (elected || bumped ? 1 : 0);
         int electedEpoch = elected ? leaderEpoch : before.electedEpoch();
@@ -275,6 +282,7 @@ final class PartitionChange {
     /** The replica's log is the truth from now on, so the claims of the others end. */
     private void leadWithLoss(int broker) {
         List<Integer> one = List.of(broker);
+        lostOnlyLog = replicas.size() == 1 && lost.contains(broker);
         if (lost.contains(broker) && (mirroring.readOnly() || mirroring.releasedAtMs() >= 0)) {
             // An older copy can predate a mirror's truncation, which leader epochs do not reveal.
             lost = replicas;

@@ -70,7 +70,7 @@ class IncidentsTest {
         cluster.apply(new ReplicasFailed(2, cluster.epoch(2), Failure.LOST, List.of(PARTITION)));
 
         assertThat(cluster.partition().leader()).isEqualTo(2);
-        assertThat(incidents(cluster)).hasSize(1);
+        assertThat(incidents(cluster)).extracting(Incident::kind).containsExactly(Kind.LOG_LOST);
     }
 
     @Test
