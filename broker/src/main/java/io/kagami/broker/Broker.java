@@ -60,6 +60,7 @@ import io.kagami.broker.net.ConnectionLimits;
 import io.kagami.broker.net.ConnectionRate;
 import io.kagami.broker.net.SocketOptions;
 import io.kagami.broker.net.SocketServer;
+import io.kagami.broker.partition.LocalNode;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
@@ -245,7 +246,13 @@ public final class Broker implements AutoCloseable {
         missing.set("recovering the logs in " + config.logDirs());
         DiskLoop disks = begun(
                 "disk space",
-                new DiskLoop(cluster, config.logDirs(), config.metadataDir(), live::minFreeBytes, clocks::awakeMs));
+                new DiskLoop(
+                        cluster,
+                        diskWatch.watch(),
+                        config.logDirs(),
+                        config.metadataDir(),
+                        live::minFreeBytes,
+                        clocks::awakeMs));
         LogDirectories logs = begun(
                 "logs",
                 LogDirectories.open(
@@ -258,13 +265,14 @@ public final class Broker implements AutoCloseable {
         dataDirectories = logs;
         missing.set("recording the state of the log directories in the metadata");
         DirectoryAuditLoop audit = begun("directory audit", member.auditOf(logs, diskWatch.watch(), fatal));
-        audit.start();
+        LocalNode node = member.localNode(audit);
+        audit.start(node.checkpoint().keySet());
         missing.set("opening the partitions");
         begun("connections", server::closeConnections);
         PartitionLoops loops =
                 begun("partition loops", new PartitionLoops(config.partitionLoops(), diskWatch.watch(), fatal));
         partitions = new PartitionTable(
-                logs, loops, this::logOptions, () -> live.now().topicDefaults(), member.localNode(audit));
+                logs, loops, this::logOptions, () -> live.now().topicDefaults(), node);
         begun("partitions", partitions::close);
         cluster.prepare((before, after) -> {
             live.adopt(after);

@@ -11,6 +11,7 @@ import io.kagami.log.PartitionLog;
 import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.DiskSpace.Level;
 import io.kagami.log.disk.DiskSpace.Measurement;
+import io.kagami.log.disk.DiskWatch;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
@@ -50,6 +51,7 @@ public final class DiskLoop implements AutoCloseable {
     private record Report(List<FullDisks.Disk> disks, long receivedMs) {}
 
     private final Cluster cluster;
+    private final DiskWatch watch;
     private final IsrShrinks isrs;
     private final Path metadataDir;
     private final LongSupplier nowMs;
@@ -75,13 +77,19 @@ public final class DiskLoop implements AutoCloseable {
 
     /** @param floorSetting bytes, or {@link io.kagami.log.disk.SpaceFloor#AUTOMATIC} */
     public DiskLoop(
-            Cluster cluster, List<Path> logDirs, Path metadataDir, LongSupplier floorSetting, LongSupplier nowMs) {
+            Cluster cluster,
+            DiskWatch watch,
+            List<Path> logDirs,
+            Path metadataDir,
+            LongSupplier floorSetting,
+            LongSupplier nowMs) {
+        this.watch = watch;
         this.cluster = cluster;
         this.isrs = new IsrShrinks(cluster);
         this.metadataDir = metadataDir;
         this.nowMs = nowMs;
-        logDirs.forEach(path ->
-                spaces.put(path, new DiskSpace(path, () -> Measurement.of(path), floorSetting, this::tickSoon)));
+        logDirs.forEach(
+                path -> spaces.put(path, new DiskSpace(path, () -> measure(path), floorSetting, this::tickSoon)));
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
@@ -124,7 +132,7 @@ public final class DiskLoop implements AutoCloseable {
     private void tick() {
         tickQueued.set(false);
         try {
-            List<FullDisks.Disk> full = measure();
+            List<FullDisks.Disk> full = findFullDisks();
             onReport(cluster.nodeId(), full);
             if (calls != null && (reportedFull || !full.isEmpty())) {
                 reportedFull = !full.isEmpty();
@@ -138,14 +146,18 @@ public final class DiskLoop implements AutoCloseable {
         }
     }
 
-    private List<FullDisks.Disk> measure() {
+    private Measurement measure(Path directory) {
+        return watch.call("statvfs", directory, () -> Measurement.of(directory));
+    }
+
+    private List<FullDisks.Disk> findFullDisks() {
         List<FullDisks.Disk> full = new ArrayList<>();
         for (LogDirectory.State directory : logs.states()) {
             DiskSpace space = space(directory.path());
             space.refresh();
             DiskSpace.Usage usage = space.usage();
             if (directory.trouble().isEmpty() || space.isFull()) {
-                ReserveFile.maintain(usage);
+                watch.task(directory.path(), () -> ReserveFile.maintain(usage));
             }
             track(usage);
             if (usage.level() != Level.AVAILABLE) {
@@ -157,7 +169,7 @@ public final class DiskLoop implements AutoCloseable {
                         spaces.size() == 1 ? Optional.empty() : Optional.of(replicasIn(usage.directory()))));
             }
         }
-        Measurement metadata = Measurement.of(metadataDir);
+        Measurement metadata = measure(metadataDir);
         if (full.isEmpty() && metadata.capacityBytes() > 0 && metadata.freeBytes() < METADATA_BYTES_MIN) {
             String description = "No space left for the metadata log in " + metadataDir;
             full.add(new FullDisks.Disk(cluster.nodeId(), description, false, false, Optional.of(Set.of())));

@@ -63,8 +63,10 @@ public final class DiskSpace {
     private long floorBytes;
     /** The last measurement, less the writes that it may not include. */
     private long freeBytes;
-    /** Claimed and not yet written. */
-    private long writingBytes;
+    /** The sum of all claims. */
+    private long claimedBytes;
+    /** The sum of the claims whose writes have ended. */
+    private long releasedBytes;
     /** What may be claimed before the next measurement. */
     private long unmeasuredBytes;
     /** The free space at which leaders resume; 0 while they are not stopped. */
@@ -98,18 +100,30 @@ public final class DiskSpace {
     }
 
     /** The bytes that leaders may still write. */
-    public synchronized long room() {
-        if (unmeasuredBytes <= 0) {
-            refresh();
+    public long room() {
+        refreshBefore(0);
+        synchronized (this) {
+            return floorBytes == 0 ? Long.MAX_VALUE : isFull() ? 0 : Math.max(0, freeBytes - floorBytes);
         }
-        return floorBytes == 0 ? Long.MAX_VALUE : isFull() ? 0 : Math.max(0, freeBytes - floorBytes);
     }
 
     /** Returns whether the bytes may be written. If so, {@link #release} must follow the write. */
-    public synchronized boolean claim(Writer writer, long bytes) {
-        if (bytes >= unmeasuredBytes) {
+    public boolean claim(Writer writer, long bytes) {
+        refreshBefore(bytes);
+        return claimMeasured(writer, bytes);
+    }
+
+    private void refreshBefore(long bytes) {
+        boolean due;
+        synchronized (this) {
+            due = bytes >= unmeasuredBytes;
+        }
+        if (due) {
             refresh();
         }
+    }
+
+    private synchronized boolean claimMeasured(Writer writer, long bytes) {
         boolean stopped = (writer == Writer.LEADER && leadersResumeBytes > 0)
                 || (writer == Writer.FOLLOWER && followersResumeBytes > 0);
         if (stopped) {
@@ -120,14 +134,14 @@ public final class DiskSpace {
             return false;
         }
         freeBytes -= bytes;
-        writingBytes += bytes;
+        claimedBytes += bytes;
         unmeasuredBytes -= bytes;
         return true;
     }
 
     /** The claimed write has ended, so measurements include it. */
     public synchronized void release(long bytes) {
-        writingBytes -= bytes;
+        releasedBytes += bytes;
     }
 
     /** For a copy in small steps: returns whether another step of this size fits. */
@@ -139,12 +153,20 @@ public final class DiskSpace {
         return admitted;
     }
 
-    /** Measures the file system. */
-    public synchronized void refresh() {
-        Measurement now = fileSystem.get();
+    /** Measures the file system. That call can hang, so it is made without the lock. */
+    public void refresh() {
+        long includedBytes;
+        synchronized (this) {
+            includedBytes = releasedBytes;
+        }
+        update(fileSystem.get(), includedBytes);
+    }
+
+    /** @param includedBytes the claims that were written before the measurement began */
+    private synchronized void update(Measurement now, long includedBytes) {
         long floorBefore = floorBytes;
         floorBytes = now.capacityBytes() == 0 ? 0 : SpaceFloor.bytes(floorSetting.getAsLong(), now.capacityBytes());
-        freeBytes = now.freeBytes() - writingBytes;
+        freeBytes = now.freeBytes() - (claimedBytes - includedBytes);
         unmeasuredBytes = floorBytes == 0
                 ? UNMEASURED_BYTES_MAX
                 : Math.min(UNMEASURED_BYTES_MAX, (freeBytes - floorBytes) / ROOM_DIVISOR);

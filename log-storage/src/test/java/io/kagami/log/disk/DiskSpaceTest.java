@@ -129,4 +129,26 @@ class DiskSpaceTest {
         capacity = 0;
         assertThat(space.admits(Writer.LEADER, MIB)).isTrue();
     }
+
+    @Test
+    void aMeasurementHoldsNoLockAndDoesNotForgetTheWritesThatItOverlaps() {
+        DiskSpace[] self = new DiskSpace[1];
+        self[0] = new DiskSpace(
+                Path.of("data"),
+                () -> {
+                    assertThat(Thread.holdsLock(self[0])).isFalse();
+                    Measurement stale = new Measurement(free, capacity);
+                    if (++measurements == 2) {
+                        write(self[0], Writer.LEADER, MIB);
+                    }
+                    return stale;
+                },
+                () -> floor,
+                () -> {});
+        assertThat(write(self[0], Writer.LEADER, MIB)).isTrue();
+
+        self[0].refresh();
+
+        assertThat(self[0].usage().freeBytes()).isEqualTo(capacity - 2 * MIB);
+    }
 }
