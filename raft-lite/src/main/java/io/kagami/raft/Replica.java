@@ -300,7 +300,7 @@ public final class Replica {
         seating.retire(state, new UUID(random.nextLong(), random.nextLong()));
         return new RolledBack(
                 evidence + ", so this node's metadata directory is an older copy, and has forgotten votes or"
-                        + " acknowledged entries. The node has discarded it, and rejoins under a new directory id when it starts again.");
+                        + " acknowledged entries. The node has discarded it, and rejoins under a new directory id.");
     }
 
     private void onProbe(Node sender, Message.Probe probe, boolean sameGroup) {

@@ -77,7 +77,8 @@ public record QuorumHealth(int voters, SortedSet<Integer> replacing, SortedSet<I
         }
         if (!down.isEmpty()) {
             troubles.add(margin + "there is no response from the voter on " + nodes(down)
-                    + ". Start it, with an empty metadata directory if its disk is lost.");
+                    + ". If the node is stopped, start it, with an empty metadata directory if its disk is lost."
+                    + " If it runs, check its metadata disk and its controller listener.");
         }
         return troubles;
     }

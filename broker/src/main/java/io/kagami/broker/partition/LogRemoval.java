@@ -70,7 +70,7 @@ final class LogRemoval {
                 deleted.add(log.name());
             } else if (!hosted.contains(log.name())) {
                 LOG.warn(
-                        "the log directory {} is of no topic that the metadata knows; it is renamed to *-stray and not used",
+                        "The log {} belongs to no topic in the metadata; it is renamed to *-stray and not used",
                         log.name());
                 directory.detach(log.name(), Disposal.STRAY);
             }
