@@ -13,7 +13,12 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "storage",
         mixinStandardHelpOptions = true,
-        subcommands = {StorageCommand.Adopt.class, StorageCommand.AddScram.class, StorageCommand.Recover.class},
+        subcommands = {
+            StorageCommand.Adopt.class,
+            StorageCommand.AddScram.class,
+            StorageCommand.Free.class,
+            StorageCommand.Recover.class
+        },
         description = "Manage the log directories of a stopped broker.",
         footer = {"  kagami storage adopt /var/lib/kafka --config kagami.properties"})
 final class StorageCommand implements Runnable {
@@ -123,6 +128,39 @@ final class StorageCommand implements Runnable {
         public void run() {
             throw new ParameterException(
                     spec.commandLine(), "Run this command with the launcher: bin/kagami storage add-scram ...");
+        }
+    }
+
+    @Command(
+            name = "free",
+            mixinStandardHelpOptions = true,
+            sortOptions = false,
+            description = {
+                "Delete the oldest records of a topic, so that a stopped node on a completely full disk can start.",
+                "Whole segments are deleted until 16 MiB are free. Without --topic, the largest topics are listed."
+            },
+            footer = {
+                "  kagami storage free --config kagami.properties",
+                "  kagami storage free --config kagami.properties --topic logs --yes"
+            })
+    @SuppressWarnings("UnusedVariable") // the fields are there for the help text
+    static final class Free implements Runnable {
+        @Option(names = "--config", paramLabel = "FILE", description = "Properties file of the node.", required = true)
+        private Path config;
+
+        @Option(names = "--topic", paramLabel = "NAME", description = "The topic whose oldest records may be deleted.")
+        private String topic;
+
+        @Option(names = "--yes", description = "Delete the records (default: dry run).")
+        private boolean yes;
+
+        @Spec
+        private CommandSpec spec;
+
+        @Override
+        public void run() {
+            throw new ParameterException(
+                    spec.commandLine(), "Run this command with the launcher: bin/kagami storage free ...");
         }
     }
 

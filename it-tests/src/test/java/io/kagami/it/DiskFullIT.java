@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -43,6 +44,45 @@ class DiskFullIT {
         }
         try {
             run(source, small, Files.createDirectory(dir.resolve("large")));
+        } finally {
+            Cli.run("umount", List.of("-l", small.toString()));
+        }
+    }
+
+    @Test
+    void aNodeWithoutAFreeByteOrAReserveStartsAfterStorageFree() throws Exception {
+        Path small = Files.createDirectory(TestDirs.fresh("disk-used-up").resolve("small"));
+        Assumptions.assumeTrue(mount(small), "a tmpfs can be mounted by root only");
+        Map<String, String> config = Map.of("log.dirs", small.toString());
+        try (KagamiProcess kagami = KagamiProcess.start("disk-used-up-broker", config);
+                KafkaProducer<byte[], byte[]> producer = producer(kagami.bootstrap())) {
+            Fill.create(kagami.bootstrap(), "out", 1, Map.of());
+            Map<Long, Integer> acknowledged = new HashMap<>();
+            produceUntilRefused(producer, 0, acknowledged);
+            kagami.kill9();
+            try (Stream<Path> files = Files.walk(small)) {
+                for (Path reserve : files.filter(file -> file.toString().endsWith("reserve"))
+                        .toList()) {
+                    Files.delete(reserve);
+                }
+            }
+            Cli.run("dd", List.of("if=/dev/zero", "of=" + small.resolve("other"), "bs=4096"));
+            assertThat(small.toFile().getUsableSpace()).isZero();
+
+            String file = kagami.configFile().toString();
+            assertThat(Cli.kagami("storage", "free", "--config", file).ok().out())
+                    .contains("out");
+            assertThat(Cli.kagami("storage", "free", "--config", file, "--topic", "none")
+                            .exitCode())
+                    .isOne();
+            Cli.kagami("storage", "free", "--config", file, "--topic", "out").ok();
+            assertThat(small.toFile().getUsableSpace()).isZero();
+            Cli.kagami("storage", "free", "--config", file, "--topic", "out", "--yes")
+                    .ok();
+            kagami.start();
+
+            Eventually.succeeds(
+                    BACK, () -> assertThat(send(producer, 0, 7).offset()).isEqualTo(acknowledged.size()));
         } finally {
             Cli.run("umount", List.of("-l", small.toString()));
         }

@@ -38,8 +38,8 @@ public final class ReserveFile {
         logDirs.stream().filter(each -> isUsedUp(Measurement.of(each))).forEach(ReserveFile::removeDeletedSegments);
         if (isUsedUp(Measurement.of(metadataDir))) {
             LOG.error(
-                    "No space left in {}, and no reserve. If the start fails, enlarge the disk or move a few MiB off it;"
-                            + " the node then starts, and kafka-delete-records.sh can free more",
+                    "No space left in {}, and no reserve. If the start fails, enlarge the disk,"
+                            + " or delete old records with kagami storage free",
                     metadataDir);
         }
     }
