@@ -86,7 +86,15 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} voters of the metadata quorum are down, or cannot vote yet with a new metadata directory."
-          remedy: "Stop no other voter. /health/ready names the nodes: start them, with an empty metadata directory if the disk is lost."
+          remedy: "Stop no other voter. /health/ready names the nodes: start those that are stopped, with an empty metadata directory if the disk is lost."
+
+      - alert: KagamiRecordsMayBeLost
+        expr: time() - max by (job) (kagami_last_incident_timestamp_seconds > 0) < 3600
+        labels:
+          severity: critical
+        annotations:
+          summary: "An unclean election, a lost log or a quorum recovery in the last hour may have lost committed records."
+          remedy: "kagami ledger names the partitions and offsets. A running mirror fetches its records again."
 
       - alert: KagamiPartitionsOffline
         expr: max by (job) (kagami_offline_partitions) > 0

@@ -67,6 +67,22 @@ tests:
         exp_samples:
           - {labels: '{alertname="KagamiUnderReplicated"}', value: 1}
 
+  - name: an incident alerts for an hour
+    interval: 1m
+    input_series:
+      - {series: 'kagami_last_incident_timestamp_seconds{job="kagami"}', values: 0x4 300x90}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS)
+        eval_time: 3m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="KagamiRecordsMayBeLost"}', value: 1}
+      - expr: count by (alertname) (ALERTS)
+        eval_time: 70m
+        exp_samples: []
+
   - name: a sync fails and has never succeeded
     interval: 1m
     input_series:

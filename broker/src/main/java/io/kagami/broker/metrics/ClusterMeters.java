@@ -7,6 +7,7 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** The gauges of replication and of the metadata quorum. They are computed when they are scraped, once for each image. Thread-safe. */
@@ -39,11 +40,19 @@ public final class ClusterMeters implements MeterBinder {
                 .unavailable());
         gauge(registry, "raft.tolerated.failures", () -> QuorumHealth.of(cluster)
                 .failuresTolerated());
+        gauge(registry, "last.incident.timestamp.seconds", this::lastIncidentSeconds);
         gauge(registry, "metadata.index", () -> cluster.image().index());
     }
 
     private static void gauge(MeterRegistry registry, String name, Supplier<Number> value) {
         Gauge.builder("kagami." + name, value).register(registry);
+    }
+
+    private long lastIncidentSeconds() {
+        return cluster.image().incidents().all().stream()
+                .mapToLong(incident -> TimeUnit.MILLISECONDS.toSeconds(incident.timeMs()))
+                .max()
+                .orElse(0);
     }
 
     private long fencedBrokers() {

@@ -323,7 +323,7 @@ class RecoverCommandTest {
                         entry -> entry.get("kind"),
                         entry -> entry.get("topic"),
                         entry -> (Long) entry.get("timeMs") > 0)
-                .containsExactly(tuple("QUORUM_RECOVERED", "", true), tuple("UNCLEAN_ELECTION", "apart", true)));
+                .containsExactly(tuple("QUORUM_RECOVERED", "", true), tuple("LOG_LOST", "apart", true)));
     }
 
     @Test
