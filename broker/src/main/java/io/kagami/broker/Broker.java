@@ -4,15 +4,12 @@ import io.kagami.broker.BrokerConfig.Listener;
 import io.kagami.broker.api.ApiVersionsHandler;
 import io.kagami.broker.api.Apis;
 import io.kagami.broker.api.Handler;
-import io.kagami.broker.api.HostPort;
 import io.kagami.broker.api.admin.DeleteRecordsHandler;
 import io.kagami.broker.api.admin.LogDirsHandler;
 import io.kagami.broker.api.admin.MetadataApis;
 import io.kagami.broker.api.admin.MetadataOptions;
 import io.kagami.broker.api.admin.QuorumHandler;
 import io.kagami.broker.api.coordinators.GroupApis;
-import io.kagami.broker.api.coordinators.GroupOptions;
-import io.kagami.broker.api.coordinators.TxnOptions;
 import io.kagami.broker.api.fetch.FetchHandler;
 import io.kagami.broker.api.fetch.OffsetsHandler;
 import io.kagami.broker.api.guard.GuardedApis;
@@ -27,22 +24,15 @@ import io.kagami.broker.clean.CleanerMeters;
 import io.kagami.broker.clean.RecordRewriter;
 import io.kagami.broker.cluster.QuorumHealth;
 import io.kagami.broker.cluster.RaftCluster;
-import io.kagami.broker.cluster.Rejoin;
 import io.kagami.broker.config.DynamicBrokerConfig;
 import io.kagami.broker.config.PeerConfig;
 import io.kagami.broker.config.StatusPageAccess;
-import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.coordinator.TxnTopic;
 import io.kagami.broker.core.cluster.Brokers;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.ClusterRules;
-import io.kagami.broker.core.cluster.OwnTopics;
-import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.SecurityState;
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.group.GroupLimits;
-import io.kagami.broker.core.txn.TxnLimits;
 import io.kagami.broker.disk.DiskLoop;
 import io.kagami.broker.hang.DiskHang;
 import io.kagami.broker.hang.DiskWatchLoop;
@@ -74,39 +64,25 @@ import io.kagami.broker.time.Clocks;
 import io.kagami.broker.time.SettledClock;
 import io.kagami.log.LogDirectories;
 import io.kagami.log.LogDirectory;
-import io.kagami.log.LogName;
-import io.kagami.log.LogOptions;
-import io.kagami.log.clean.Compactor;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.mirror.ConfigAdmission;
-import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.MirrorSpec;
-import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.Transports;
-import io.kagami.protocol.client.AdvertisedHosts;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.util.HashedWheelTimer;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -130,8 +106,6 @@ public final class Broker implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
     private static final int TIMER_TICK_MS = 10;
-    private static final int INFLATED_MIN = 16 << 20;
-    private static final int INFLATED_MAX = 128 << 20;
 
     private record Part(String name, AutoCloseable closing) {}
 
@@ -143,14 +117,14 @@ public final class Broker implements AutoCloseable {
     private final BiConsumer<String, Throwable> fatal;
     private final UnaryOperator<Disk> dataDisk;
     private final Deque<Part> started = new ArrayDeque<>();
-    private final Map<String, InetSocketAddress> bound = new LinkedHashMap<>();
+    private final BoundAddresses bound;
+    private final BrokerOptions options;
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final Meters meters = new Meters(registry);
     private final Scrape exposition = new Scrape(registry);
     private final AtomicReference<Handler> apis = new AtomicReference<>();
     private final AtomicReference<String> missing = new AtomicReference<>("starting");
     private SocketServer server;
-    private InetSocketAddress metricsAddress;
     private volatile RaftCluster cluster;
     private ClusterMember member;
     private volatile String clusterId;
@@ -173,6 +147,8 @@ public final class Broker implements AutoCloseable {
         this.dataDisk = dataDisk;
         this.config = config;
         this.live = new DynamicBrokerConfig(config);
+        this.bound = new BoundAddresses(config);
+        this.options = new BrokerOptions(config, live, bound);
         this.clock = clock;
         this.fatal = fatal;
     }
@@ -221,19 +197,14 @@ public final class Broker implements AutoCloseable {
         startNetwork();
         cluster = begun(
                 "metadata",
-                Rejoin.start(
+                RaftCluster.start(
                         config.metadataDir(),
                         config.nodeId(),
+                        config.clusterId(),
+                        clock,
                         failure -> fatal.accept("the metadata log failed", failure),
-                        onFailure -> RaftCluster.start(
-                                config.metadataDir(),
-                                config.nodeId(),
-                                config.clusterId(),
-                                clock,
-                                onFailure,
-                                new ControllerLink(
-                                        config.cluster(), metadataLost, network, id -> clusterId = id, missing::set),
-                                diskWatch.watch())));
+                        new ControllerLink(config.cluster(), metadataLost, network, id -> clusterId = id, missing::set),
+                        diskWatch.watch()));
         hungDisks = HungDisks.ofCluster(diskWatch, cluster, network.channel());
         network.recoveredAt(cluster.image().incidents().recoveryIndex());
         live.adopt(cluster.image());
@@ -241,7 +212,8 @@ public final class Broker implements AutoCloseable {
         Clocks clocks = clocks();
         missing.set("registering with the cluster");
         member = begun(
-                "replication", new ClusterMember(config, live, endpoints(), cluster, network, clocks::awakeMs, fatal));
+                "replication",
+                new ClusterMember(config, live, bound.endpoints(), cluster, network, clocks::awakeMs, fatal));
         begun("clean shutdown mark", this::markCleanShutdown);
         missing.set("recovering the logs in " + config.logDirs());
         DiskLoop disks = begun(
@@ -259,7 +231,7 @@ public final class Broker implements AutoCloseable {
                         dataDisk.apply(new FileDisk(FileDisk.filesMax(), disks::space)),
                         diskWatch.watch(),
                         config.logDirs(),
-                        this::logOptions,
+                        name -> options.logOptions(cluster.image(), name),
                         clock,
                         live.now().recoveryThreads()));
         dataDirectories = logs;
@@ -272,7 +244,7 @@ public final class Broker implements AutoCloseable {
         PartitionLoops loops =
                 begun("partition loops", new PartitionLoops(config.partitionLoops(), diskWatch.watch(), fatal));
         partitions = new PartitionTable(
-                logs, loops, this::logOptions, () -> live.now().topicDefaults(), node);
+                logs, loops, options::logOptions, () -> live.now().topicDefaults(), node);
         begun("partitions", partitions::close);
         cluster.prepare((before, after) -> {
             live.adopt(after);
@@ -289,9 +261,9 @@ public final class Broker implements AutoCloseable {
         begun("housekeeping", new HousekeepingLoop(partitions, logs, moves, clocks, cleaning.retentionEveryMs()))
                 .start(() -> diskWatch.watch().task(config.metadataDir(), () -> member.checkpoint(partitions)));
         if (cleaning.enabled()) {
-            CleanerLoop cleaner =
-                    begun("cleaner", cleaner(cleanerSettings(live.now().cleaning()), clocks.settled()));
-            live.follow(now -> cleaner.change(cleanerSettings(now.cleaning())));
+            CleanerLoop cleaner = begun(
+                    "cleaner", cleaner(BrokerOptions.cleanerSettings(live.now().cleaning()), clocks.settled()));
+            live.follow(now -> cleaner.change(BrokerOptions.cleanerSettings(now.cleaning())));
         }
         missing.set("starting the request handlers");
         Listener controller = config.cluster().controllerListener();
@@ -299,14 +271,14 @@ public final class Broker implements AutoCloseable {
                 cluster,
                 network::requestController,
                 controller == null ? "" : controller.name(),
-                this::advertised,
+                bound::advertised,
                 clock);
         Handler audited = new MirrorAudit(Apis.of(families(logs, moves, clocks, quorum))::apply, security.audit());
         disks.connect(runningMirrors.calls());
         Handler authorized = security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image) : audited;
         apis.set(new ClientQuotas(authorized, () -> cluster.image().security(), registry));
         network.serve(quorum.onControllerListener(authorized)::handle);
-        writePorts();
+        bound.writePorts();
         missing.set("waiting to be unfenced by the controller quorum");
         member.serve(partitions, diskWatch::requiresFencing);
         begun("watermark checkpoint", () -> member.checkpoint(partitions));
@@ -315,15 +287,6 @@ public final class Broker implements AutoCloseable {
         server.start();
         missing.set(null);
         LOG.info("ready: {}", describe());
-    }
-
-    private Map<String, Registration.Endpoint> endpoints() {
-        Map<String, Registration.Endpoint> endpoints = new HashMap<>();
-        for (Listener listener : config.listeners()) {
-            HostPort address = advertised(listener.name());
-            endpoints.put(listener.name(), new Registration.Endpoint(address.host(), address.port()));
-        }
-        return endpoints;
     }
 
     /** A start that failed has closed its logs cleanly too, but may hide a crash that the cluster does not know of. */
@@ -342,29 +305,18 @@ public final class Broker implements AutoCloseable {
         return CompletableFuture.allOf(parts.toArray(new CompletableFuture<?>[0]));
     }
 
-    private static CleanerLoop.Settings cleanerSettings(BrokerConfig.Cleaning wanted) {
-        Compactor.Limits limits = new Compactor.Limits(
-                wanted.mapBytes(), wanted.mapLoadFactor(), wanted.bufferBytes(), inflatedBytesMax());
-        return new CleanerLoop.Settings(wanted.threads(), wanted.bytesPerSecond(), wanted.backoffMs(), limits);
-    }
-
     private CleanerLoop cleaner(CleanerLoop.Settings settings, InstantSource settled) {
         return new CleanerLoop(
                 () -> List.copyOf(partitions.cleanables()),
-                new RecordRewriter(inflatedBytesMax()),
+                new RecordRewriter(BrokerOptions.inflatedBytesMax()),
                 settings,
                 new CleanerMeters(registry),
                 settled);
     }
 
-    private static int inflatedBytesMax() {
-        return (int) Math.max(
-                INFLATED_MIN, Math.min(INFLATED_MAX, Runtime.getRuntime().maxMemory() / 8));
-    }
-
     private void listen() throws IOException {
-        ConnectionLimits limits = new ConnectionLimits(connectionLimits(config.connections()));
-        live.follow(now -> limits.set(connectionLimits(now.connections())));
+        ConnectionLimits limits = new ConnectionLimits(BrokerOptions.connectionLimits(config.connections()));
+        live.follow(now -> limits.set(BrokerOptions.connectionLimits(now.connections())));
         ConnectionRate rate = new ConnectionRate(config.connections().newPerSecond());
         live.follow(now -> rate.set(now.connections().newPerSecond()));
         server = begun(
@@ -383,7 +335,7 @@ public final class Broker implements AutoCloseable {
                         meters));
         live.follow(now -> server.threads(now.networkThreads()));
         for (Listener each : config.listeners()) {
-            bound.put(
+            bound.addListener(
                     each.name(),
                     server.bind(
                             each.name(), each.address().host(), each.address().port()));
@@ -395,11 +347,11 @@ public final class Broker implements AutoCloseable {
                             StatusPageAccess.of(config), new PageSource(), clock, () -> System.nanoTime() / 1_000_000));
             ScrapeServer scrape =
                     begun("metrics", new ScrapeServer(exposition::text, this::missing, this::troubles, page));
-            metricsAddress = scrape.start(
+            bound.metrics(scrape.start(
                     server.io(),
                     config.metricsListener().host(),
-                    config.metricsListener().port());
-            page.startSampling(server.io(), metricsAddress.getAddress());
+                    config.metricsListener().port()));
+            page.startSampling(server.io(), bound.metrics().getAddress());
         }
     }
 
@@ -437,7 +389,7 @@ public final class Broker implements AutoCloseable {
         HashedWheelTimer timer = new HashedWheelTimer(
                 new DefaultThreadFactory("fetch-timer", true), TIMER_TICK_MS, TimeUnit.MILLISECONDS);
         begun("timer", timer::stop);
-        int inflatedBytesMax = inflatedBytesMax();
+        int inflatedBytesMax = BrokerOptions.inflatedBytesMax();
         FetchHandler fetch = new FetchHandler(
                 partitions,
                 timer,
@@ -445,8 +397,8 @@ public final class Broker implements AutoCloseable {
                 config.fetchSessions(),
                 listener -> new FetchHandler.Here(
                         config.nodeId(),
-                        advertised(listener).host(),
-                        advertised(listener).port()),
+                        bound.advertised(listener).host(),
+                        bound.advertised(listener).port()),
                 () -> Instant.ofEpochMilli(clocks.awakeMs()),
                 member.leaderThrottle());
         cluster.listen(fetch::follow);
@@ -454,7 +406,8 @@ public final class Broker implements AutoCloseable {
 
         GroupApis groups = begun(
                 "coordinators",
-                GroupApis.start(cluster, partitions, network.peers(), groupOptions(), txnOptions(), clocks));
+                GroupApis.start(
+                        cluster, partitions, network.peers(), options.groupOptions(), options.txnOptions(), clocks));
         coordinators = groups;
         LogDirsHandler directories = new LogDirsHandler(logs, partitions, moves::look);
         List<Map<Short, Handler>> families = new ArrayList<>();
@@ -489,7 +442,7 @@ public final class Broker implements AutoCloseable {
                         partitions,
                         network.peers(),
                         groups.local(),
-                        this::engineOptions,
+                        options::engineOptions,
                         new BrokerMirrors.StoreOptions(
                                 config.mirroring().statePartitions(),
                                 config.mirroring().stateReplicas(),
@@ -497,8 +450,8 @@ public final class Broker implements AutoCloseable {
                         credentials,
                         clock,
                         registry,
-                        Broker::problem,
-                        this::topicDefault,
+                        BrokerOptions::problem,
+                        options::topicDefault,
                         partitions.cleaning(),
                         new MirrorAclsPort(securityWriter, security.authorizer())));
         runningMirrors = mirrors;
@@ -515,7 +468,7 @@ public final class Broker implements AutoCloseable {
         families.add(MetadataApis.handlers(
                 cluster,
                 new MetadataOptions(
-                        this::advertised,
+                        bound::advertised,
                         config.autoCreateTopics(),
                         config.deleteTopics(),
                         config.numPartitions(),
@@ -525,9 +478,9 @@ public final class Broker implements AutoCloseable {
                         live,
                         Map.of(
                                 OffsetsTopic.NAME,
-                                groupOptions().topic().asMade(),
+                                options.groupOptions().topic().asMade(),
                                 TxnTopic.NAME,
-                                txnOptions().topic().asMade())),
+                                options.txnOptions().topic().asMade())),
                 (topic, partition) -> partitions
                         .get(topic, partition)
                         .map(Partition::readable)
@@ -537,102 +490,6 @@ public final class Broker implements AutoCloseable {
         begun("waiting fetches", fetch::stop);
         begun("listeners", server::stopAccepting);
         return families;
-    }
-
-    private static String problem(String key, String value) {
-        return TopicConfigs.problem(Map.of(key, value)).orElse(null);
-    }
-
-    private String topicDefault(String key) {
-        return TopicConfigs.known(key)
-                ? TopicConfigs.value(key, Map.of(), live.now().topicDefaults())
-                : null;
-    }
-
-    private EngineOptions engineOptions() {
-        BrokerConfig.Mirroring wanted = live.now().mirroring();
-        return new EngineOptions(
-                wanted.refreshIntervalMs(),
-                wanted.fetchersPerBroker(),
-                new RetryPolicy(wanted.retryInitialMs(), wanted.retryMaxMs(), wanted.retryAttemptsMax()),
-                wanted.inFlightBytesMax(),
-                wanted.frameBytesMax(),
-                wanted.bytesPerSecond(),
-                AdvertisedHosts.of(
-                        wanted.sourceHosts(),
-                        bound.values().stream().map(InetSocketAddress::getPort).toList()),
-                !live.isSet("mirror.num.replica.fetchers"));
-    }
-
-    private GroupOptions groupOptions() {
-        BrokerConfig.Groups wanted = config.groups();
-        GroupLimits usual = GroupLimits.DEFAULT;
-        GroupLimits limits = new GroupLimits(
-                wanted.sessionTimeoutMinMs(),
-                wanted.sessionTimeoutMaxMs(),
-                wanted.initialRebalanceDelayMs(),
-                usual.newMemberMs(),
-                wanted.membersMax(),
-                usual.memberBytesMax(),
-                usual.groupBytesMax(),
-                usual.groupsMax(),
-                wanted.offsetMetadataBytesMax(),
-                wanted.offsetsRetentionMs());
-        return GroupOptions.defaults(this::advertised)
-                .with(limits, wanted.offsetsPartitions(), wanted.offsetsRetentionEveryMs())
-                .withReplicationFactor(config.cluster().offsetsReplicationFactor())
-                .with(() -> live.now().groups().consumers());
-    }
-
-    private TxnOptions txnOptions() {
-        BrokerConfig.Transactions wanted = config.transactions();
-        return new TxnOptions(
-                new TxnTopic(wanted.statePartitions(), config.cluster().transactionsReplicationFactor()),
-                new TxnLimits(wanted.timeoutMaxMs(), wanted.idExpirationMs(), TxnLimits.DEFAULT.idsMax()));
-    }
-
-    private LogOptions logOptions(LogName name) {
-        TopicImage topic = cluster.image().topics().get(name.topic());
-        return logOptions(name.topic(), topic == null ? Map.of() : topic.configs());
-    }
-
-    private LogOptions logOptions(String topic, Map<String, String> overrides) {
-        BrokerConfig now = live.now();
-        return TopicConfigs.logOptions(overrides, OwnTopics.defaults(topic, now.topicDefaults()))
-                .withProducerExpiryMs(now.producerExpiryMs());
-    }
-
-    private static ConnectionLimits.Limits connectionLimits(BrokerConfig.Connections wanted) {
-        Map<InetAddress, Integer> ofAddress = new HashMap<>();
-        wanted.ofHost().forEach((host, count) -> {
-            try {
-                for (InetAddress each : InetAddress.getAllByName(host)) {
-                    ofAddress.put(each, count);
-                }
-            } catch (UnknownHostException e) {
-                LOG.warn("max.connections.per.ip.overrides: host {} cannot be resolved; its override is ignored", host);
-            }
-        });
-        return new ConnectionLimits.Limits(wanted.max(), wanted.perAddress(), Map.copyOf(ofAddress));
-    }
-
-    /** What clients of a listener are told; a free port is known by now. */
-    private HostPort advertised(String listener) {
-        BrokerConfig.HostPort told = config.advertised().get(listener);
-        InetSocketAddress address = bound.get(listener);
-        if (told == null) {
-            return new HostPort(hostOf(listener), address.getPort());
-        }
-        return new HostPort(told.host(), told.port() == 0 ? address.getPort() : told.port());
-    }
-
-    private String hostOf(String listener) {
-        return config.listeners().stream()
-                .filter(each -> each.name().equals(listener))
-                .findFirst()
-                .orElseThrow()
-                .address()
-                .host();
     }
 
     private <T extends AutoCloseable> T begun(String name, T part) {
@@ -691,49 +548,19 @@ public final class Broker implements AutoCloseable {
 
     /** Real addresses by listener name. */
     public Map<String, InetSocketAddress> addresses() {
-        return Map.copyOf(bound);
+        return bound.listeners();
     }
 
     /** Null when there is no metrics listener. */
     public InetSocketAddress metricsAddress() {
-        return metricsAddress;
-    }
-
-    private void writePorts() {
-        List<String> lines = new ArrayList<>();
-        bound.forEach((name, address) -> lines.add(name + "=" + text(address)));
-        if (metricsAddress != null) {
-            lines.add("METRICS=" + text(metricsAddress));
-        }
-        for (Path directory : config.logDirs()) {
-            Path fresh = directory.resolve(PORTS_FILE + ".tmp");
-            try {
-                Files.write(fresh, lines, StandardCharsets.UTF_8);
-                Files.move(
-                        fresh,
-                        directory.resolve(PORTS_FILE),
-                        StandardCopyOption.ATOMIC_MOVE,
-                        StandardCopyOption.REPLACE_EXISTING);
-                return;
-            } catch (IOException e) {
-                LOG.warn("{} cannot be written in {}: {}", PORTS_FILE, directory, e.toString());
-            }
-        }
+        return bound.metrics();
     }
 
     private String describe() {
-        List<String> listeners = new ArrayList<>();
-        bound.forEach((name, address) -> listeners.add(name + "://" + text(address)));
         String version = Broker.class.getPackage().getImplementationVersion();
         return "Kagami " + (version == null ? "(development)" : version) + ", node " + config.nodeId() + " of cluster "
-                + cluster.image().clusterId() + ", listeners "
-                + (listeners.isEmpty() ? "none for clients" : String.join(",", listeners))
-                + (metricsAddress == null ? "" : ", metrics http://" + text(metricsAddress)) + ", transport "
+                + cluster.image().clusterId() + ", " + bound + ", transport "
                 + Transports.name();
-    }
-
-    private static String text(InetSocketAddress address) {
-        return new BrokerConfig.HostPort(address.getAddress().getHostAddress(), address.getPort()).toString();
     }
 
     /** Stops everything in reverse order; a part that fails to stop does not keep the others from it. */

@@ -5,6 +5,7 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.ClusterIdSet;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
+import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.raft.Quorum;
 import io.kagami.raft.StoreFault;
@@ -113,7 +114,7 @@ final class ClusterJoin {
 
     /** An operator who sees this node ready may stop the next one, so it first takes over its former voter's place. */
     private void awaitReplacement(Registration node) {
-        UUID directoryId = RaftCluster.toJava(node.directoryId());
+        UUID directoryId = Uuids.toJava(node.directoryId());
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(REPLACEMENT_WAIT_MS);
         boolean controller = link.config(node.id(), directoryId).voterRole();
         while (controller && awaitsSeat(node.id()) && !cluster.failed() && System.nanoTime() - deadline < 0) {

@@ -5,6 +5,7 @@ import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecordCodec;
 import io.kagami.broker.core.cluster.ClusterSnapshot;
 import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.raft.Node;
 import io.kagami.raft.ReplicatedMachine;
 import java.nio.ByteBuffer;
@@ -157,7 +158,7 @@ final class ClusterMachine implements ReplicatedMachine {
         return latest.brokers()
                 .node(node.id())
                 .filter(holder ->
-                        RaftCluster.toJava(holder.registration().directoryId()).equals(node.directoryId()))
+                        Uuids.toJava(holder.registration().directoryId()).equals(node.directoryId()))
                 .isPresent();
     }
 

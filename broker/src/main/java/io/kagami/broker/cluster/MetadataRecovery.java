@@ -4,6 +4,7 @@ import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterSnapshot;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.Recovery;
+import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.raft.FileRaftStore;
 import io.kagami.raft.Node;
 import io.kagami.raft.QuorumRecovery;
@@ -36,11 +37,8 @@ public final class MetadataRecovery implements AutoCloseable {
             throw new StoreFault("Node " + nodeId + " is an observer of the metadata quorum, and stores no metadata."
                     + " Run the recovery on a surviving voter, and name this node with --survivors " + nodeId + ".");
         }
-        int owner = FileRaftStore.owner(directory).map(Node::id).orElse(nodeId);
-        if (owner != nodeId) {
-            throw new StoreFault(directory + " belongs to node " + owner + ", not to node " + nodeId
-                    + ". Correct node.id or metadata.log.dir.");
-        }
+        FileRaftStore.owner(directory)
+                .ifPresent(owner -> IdentityFile.requireOwner(directory, Integer.toString(owner.id()), nodeId));
         ClusterMachine machine = new ClusterMachine((session, number, before, applied) -> {}, Runnable::run);
         log.replay(machine);
         this.state = machine.latest();
@@ -94,7 +92,7 @@ public final class MetadataRecovery implements AutoCloseable {
                         + state.brokers().nodes().stream().map(BrokerImage::id).toList() + ". Correct --survivors."))
                 .registration()
                 .directoryId();
-        return new Node(id, new UUID(directoryId.getMostSignificantBits(), directoryId.getLeastSignificantBits()), "");
+        return new Node(id, Uuids.toJava(directoryId), "");
     }
 
     /** The ids of this node and the further survivors. */
@@ -105,8 +103,7 @@ public final class MetadataRecovery implements AutoCloseable {
     /** The next start writes the new directory id into {@code meta.properties}. */
     public void commit(Membership founders, Recovery recovery, long nowMs) throws IOException {
         UUID id = founders.voters().get(0).node().directoryId();
-        byte[] snapshot = ClusterSnapshot.encode(recovery.result(
-                founders.index(), new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits()), nowMs));
+        byte[] snapshot = ClusterSnapshot.encode(recovery.result(founders.index(), Uuids.toKafka(id), nowMs));
         try (FileRaftStore store = new FileRaftStore(
                 new ReservedDisk(locked, () -> directory.toFile().getUsableSpace()))) {
             new QuorumRecovery(store).commit(founders, snapshot);

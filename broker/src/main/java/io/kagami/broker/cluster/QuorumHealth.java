@@ -2,6 +2,8 @@ package io.kagami.broker.cluster;
 
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.Brokers;
+import io.kagami.broker.core.cluster.Leaderless;
+import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.raft.Node;
 import io.kagami.raft.Quorum;
 import java.util.ArrayList;
@@ -9,7 +11,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
  * Which voters of the metadata quorum cannot vote, as one node sees it.
@@ -32,8 +33,8 @@ public record QuorumHealth(int voters, SortedSet<Integer> replacing, SortedSet<I
             Node node = voter.node();
             Optional<BrokerImage> registered = brokers.node(node.id());
             boolean sameDirectory = registered
-                    .map(holder -> RaftCluster.toJava(holder.registration().directoryId())
-                            .equals(node.directoryId()))
+                    .map(holder ->
+                            Uuids.toJava(holder.registration().directoryId()).equals(node.directoryId()))
                     .orElse(true);
             // An observer hears only from the leader, so it relies on the controller's sessions.
             boolean responds = (quorum.voter() || node.id() == quorum.leaderId())
@@ -70,13 +71,13 @@ public record QuorumHealth(int voters, SortedSet<Integer> replacing, SortedSet<I
                         : "the metadata quorum is degraded: ";
         List<String> troubles = new ArrayList<>();
         if (!replacing.isEmpty()) {
-            troubles.add(
-                    margin + nodes(replacing) + " cannot vote yet with a new metadata directory. A running controller"
-                            + " becomes a voter by itself; stop no other voter until then. If this persists, check that the node"
-                            + " runs with the controller role, and that all voters run this release.");
+            troubles.add(margin + Leaderless.nodes(replacing)
+                    + " cannot vote yet with a new metadata directory. A running controller"
+                    + " becomes a voter by itself; stop no other voter until then. If this persists, check that the node"
+                    + " runs with the controller role, and that all voters run this release.");
         }
         if (!down.isEmpty()) {
-            troubles.add(margin + "there is no response from the voter on " + nodes(down)
+            troubles.add(margin + "there is no response from the voter on " + Leaderless.nodes(down)
                     + ". If the node is stopped, start it, with an empty metadata directory if its disk is lost."
                     + " If it runs, check its metadata disk and its controller listener.");
         }
@@ -91,9 +92,5 @@ public record QuorumHealth(int voters, SortedSet<Integer> replacing, SortedSet<I
                     + " Grow it to three with kafka-metadata-quorum.sh add-controller.");
         }
         return troubles();
-    }
-
-    private static String nodes(SortedSet<Integer> ids) {
-        return ids.stream().map(id -> "node " + id).collect(Collectors.joining(", "));
     }
 }

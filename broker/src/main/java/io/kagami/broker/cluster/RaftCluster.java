@@ -27,6 +27,7 @@ import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
@@ -34,12 +35,14 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.raft.FileRaftStore;
 import io.kagami.raft.Node;
 import io.kagami.raft.Quorum;
+import io.kagami.raft.QuorumRecovery;
 import io.kagami.raft.Raft;
 import io.kagami.raft.RaftConfig;
 import io.kagami.raft.RaftLoop;
 import io.kagami.raft.RaftStore;
 import io.kagami.raft.RolledBack;
 import io.kagami.raft.StoreFault;
+import io.kagami.raft.Superseded;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Collection;
@@ -49,7 +52,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
@@ -61,12 +63,17 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The cluster's metadata in a Raft group. Any node proposes. The rules judge a change when it is applied, so the order in the log decides races. */
 public final class RaftCluster implements Cluster {
+    private static final Logger LOG = LoggerFactory.getLogger(RaftCluster.class);
 
     private static final Pattern CLUSTER_ID = Pattern.compile("[a-zA-Z0-9_-]{1,64}");
     private static final int EXIT_CODE_AFTER_FAILURE = 1;
+    /** A start can meet a rollback and a recovery. */
+    private static final int START_ATTEMPTS_MAX = 3;
 
     private final int nodeId;
     private final Uuid directoryId;
@@ -80,8 +87,8 @@ public final class RaftCluster implements Cluster {
 
     private volatile Raft raft;
     private volatile boolean failed;
-    /** Completes with null when the start is over, or with the rollback that has ended it. */
-    private final CompletableFuture<RolledBack> startOutcome = new CompletableFuture<>();
+    /** Completes with null when the start is over, or with the rollback or the recovery that has ended it. */
+    private final CompletableFuture<StoreFault> startOutcome = new CompletableFuture<>();
 
     private RaftCluster(int nodeId, Uuid directoryId, QuorumLink link, long session, Consumer<Throwable> fatal) {
         this.nodeId = nodeId;
@@ -136,12 +143,32 @@ public final class RaftCluster implements Cluster {
         if (clusterIdOrNull != null && !CLUSTER_ID.matcher(clusterIdOrNull).matches()) {
             throw new StoreFault("Invalid cluster.id '" + clusterIdOrNull + "': it must match " + CLUSTER_ID + ".");
         }
-        try {
-            return open(directory, nodeId, clusterIdOrNull, clock, fatal, link, watch);
-        } catch (RolledBack e) {
-            // The store now holds a new identity, which has nothing to forget.
-            return open(directory, nodeId, clusterIdOrNull, clock, fatal, link, watch);
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return open(directory, nodeId, clusterIdOrNull, clock, fatal, link, watch);
+            } catch (RolledBack | Superseded e) {
+                // After a rollback, the store already holds a new identity, which has nothing to forget.
+                if (attempt == START_ATTEMPTS_MAX) {
+                    throw e;
+                } else if (e instanceof Superseded superseded) {
+                    rejoin(directory, nodeId, superseded);
+                }
+            }
         }
+    }
+
+    /**
+     * A node moves into a recovered quorum if it was named as a survivor, or if it has never learned its cluster id and so has no data. A node
+     * that learns of the recovery after its start ends, and decides this at its next one.
+     */
+    private static void rejoin(Path directory, int nodeId, Superseded superseded) {
+        if (!superseded.survivor() && IdentityFile.read(directory, nodeId).clusterId() != null) {
+            throw superseded;
+        }
+        try (FileRaftStore store = FileRaftStore.open(directory)) {
+            new QuorumRecovery(store).rejoin(superseded);
+        }
+        LOG.warn("The cluster was recovered on another node. This node joins the new quorum as an observer");
     }
 
     private static RaftCluster open(
@@ -174,8 +201,8 @@ public final class RaftCluster implements Cluster {
             return cluster;
         } catch (RuntimeException e) {
             cluster.close();
-            RolledBack rollback = cluster.startOutcome.getNow(null);
-            throw rollback != null ? rollback : e;
+            StoreFault outcome = cluster.startOutcome.getNow(null);
+            throw outcome != null ? outcome : e;
         }
     }
 
@@ -187,9 +214,7 @@ public final class RaftCluster implements Cluster {
         Optional<Node> storeOwner = FileRaftStore.owner(directory);
         storeOwner.ifPresent(owner -> IdentityFile.requireOwner(directory, Integer.toString(owner.id()), nodeId));
         Uuid directoryId = storeOwner
-                .map(owner -> new Uuid(
-                        owner.directoryId().getMostSignificantBits(),
-                        owner.directoryId().getLeastSignificantBits()))
+                .map(owner -> Uuids.toKafka(owner.directoryId()))
                 .orElseGet(() -> unused ? stored.directoryId() : Uuid.randomUuid());
         Identity completed = new Identity(directoryId, stored.clusterId());
         if (!completed.equals(stored)) {
@@ -200,7 +225,7 @@ public final class RaftCluster implements Cluster {
 
     private void join(Path directory, RaftStore store, Identity identity, String configured) {
         String expected = configured != null ? configured : identity.clusterId();
-        RaftConfig config = link.config(nodeId, toJava(directoryId)).withClusterId(configured);
+        RaftConfig config = link.config(nodeId, Uuids.toJava(directoryId)).withClusterId(configured);
         boolean logLost = identity.clusterId() != null && !FileRaftStore.belongsToGroup(directory);
         raft = RaftLoop.start(
                 logLost && config.founders().size() > 1 ? config.withoutFounding() : config,
@@ -220,7 +245,8 @@ public final class RaftCluster implements Cluster {
     private void fail(Throwable failure) {
         failed = true;
         proposals.abandon(failure);
-        if (!(failure instanceof RolledBack rollback && startOutcome.complete(rollback))) {
+        boolean repeatsStart = failure instanceof RolledBack || failure instanceof Superseded;
+        if (!(repeatsStart && startOutcome.complete((StoreFault) failure))) {
             fatal.accept(failure);
         }
     }
@@ -255,12 +281,12 @@ public final class RaftCluster implements Cluster {
 
     @Override
     public CompletionStage<Void> addVoter(int id, Uuid voterDirectoryId) {
-        return translated(raft.addVoter(id, toJava(voterDirectoryId)));
+        return translated(raft.addVoter(id, Uuids.toJava(voterDirectoryId)));
     }
 
     @Override
     public CompletionStage<Void> removeVoter(int id, Uuid voterDirectoryId) {
-        return translated(raft.removeVoter(id, toJava(voterDirectoryId)));
+        return translated(raft.removeVoter(id, Uuids.toJava(voterDirectoryId)));
     }
 
     /** Hands the leadership of the quorum to another voter, if this node has it. */
@@ -271,10 +297,6 @@ public final class RaftCluster implements Cluster {
     private static CompletionStage<Void> translated(CompletionStage<Void> outcome) {
         return outcome.exceptionallyCompose(
                 failure -> CompletableFuture.failedFuture(Proposals.refusedBecause(failure)));
-    }
-
-    static UUID toJava(Uuid id) {
-        return new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
     }
 
     @Override

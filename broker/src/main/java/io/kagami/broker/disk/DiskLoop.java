@@ -3,6 +3,7 @@ package io.kagami.broker.disk;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.rpc.NodeCalls;
@@ -32,7 +33,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
-import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -190,11 +190,8 @@ public final class DiskLoop implements AutoCloseable {
     private Set<PartitionId> replicasIn(Path directory) {
         Collection<PartitionLog> inDirectory = logs.byDirectory().getOrDefault(directory, List.of());
         return inDirectory.stream()
-                .map(log -> new PartitionId(
-                        new Uuid(
-                                log.topicId().getMostSignificantBits(),
-                                log.topicId().getLeastSignificantBits()),
-                        log.name().partition()))
+                .map(log ->
+                        new PartitionId(Uuids.toKafka(log.topicId()), log.name().partition()))
                 .collect(Collectors.toSet());
     }
 

@@ -2,6 +2,7 @@ package io.kagami.broker.partition;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogDirectory.Disposal;
 import io.kagami.log.LogName;
@@ -60,8 +61,7 @@ final class LogRemoval {
             if (log.offline()) {
                 continue;
             }
-            Uuid id = new Uuid(
-                    log.topicId().getMostSignificantBits(), log.topicId().getLeastSignificantBits());
+            Uuid id = Uuids.toKafka(log.topicId());
             boolean reassigned = !hosted.contains(log.name())
                     && image.partition(new PartitionId(id, log.name().partition()))
                             .isPresent();

@@ -9,6 +9,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.Failure;
 import io.kagami.broker.core.cluster.ReplicationPolicy;
 import io.kagami.broker.core.cluster.TopicChange;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.log.LogDirectory;
@@ -229,7 +230,7 @@ public final class PartitionTable implements Partitions {
                 if (topic.partition(i).hostedBy(node.id())
                         && !tables.byName.containsKey(name)
                         && directory.get(name).isEmpty()) {
-                    wanted.add(new NewLog(name, toJava(topic.id()), options));
+                    wanted.add(new NewLog(name, Uuids.toJava(topic.id()), options));
                 }
             }
         }
@@ -331,7 +332,7 @@ public final class PartitionTable implements Partitions {
         LogName name = new LogName(topic.name(), number);
         PartitionLog log = null;
         try {
-            UUID id = toJava(topic.id());
+            UUID id = Uuids.toJava(topic.id());
             LogOptions options = logOptions.apply(topic.name(), topic.configs());
             Optional<PartitionLog> found = directory.get(name);
             if (found.isPresent() && found.get().offline()) {
@@ -346,7 +347,8 @@ public final class PartitionTable implements Partitions {
             if (found.isPresent() && !found.get().topicId().equals(id)) {
                 setAside(
                         name,
-                        "belongs to another topic id, " + fromJava(found.get().topicId()));
+                        "belongs to another topic id, "
+                                + Uuids.toKafka(found.get().topicId()));
                 found = Optional.empty();
             }
             log = found.isPresent() ? found.get() : directory.create(name, id, options);
@@ -522,15 +524,15 @@ public final class PartitionTable implements Partitions {
         PartitionLog found = directory.get(name).orElse(null);
         if (found == null && lost) {
             try {
-                found = directory.create(name, toJava(partition.topicId()), options);
+                found = directory.create(name, Uuids.toJava(partition.topicId()), options);
                 LOG.warn("{} begins anew: its log is in none of the data directories", partition);
             } catch (StorageFault e) {
                 LOG.warn("{} stays offline: {}", partition, e.getMessage());
             }
         }
-        if (found != null && !found.offline() && !found.topicId().equals(toJava(partition.topicId()))) {
+        if (found != null && !found.offline() && !found.topicId().equals(Uuids.toJava(partition.topicId()))) {
             try {
-                setAside(name, "belongs to another topic id, " + fromJava(found.topicId()));
+                setAside(name, "belongs to another topic id, " + Uuids.toKafka(found.topicId()));
             } catch (StorageFault e) {
                 LOG.error("{} stays offline: {}", partition, e.getMessage());
             }
@@ -639,13 +641,5 @@ public final class PartitionTable implements Partitions {
         } catch (RejectedExecutionException e) {
             LOG.debug("no upkeep of {}: {}", each, e.getMessage());
         }
-    }
-
-    private static UUID toJava(Uuid id) {
-        return new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
-    }
-
-    private static Uuid fromJava(UUID id) {
-        return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
     }
 }

@@ -6,6 +6,7 @@ import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.ReplicationChange.DirectoriesStamped;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.broker.core.replication.BrokerReports;
 import io.kagami.broker.core.replication.DirectoryStamp;
 import io.kagami.log.LogDirectory;
@@ -75,7 +76,8 @@ final class DirectoryAudit {
             for (int i = 0; i < topic.partitions(); i++) {
                 if (topic.partition(i).hostedBy(self)
                         && logs.get(new LogName(topic.name(), i))
-                                .filter(log -> log.offline() || topicIdOf(log).equals(topic.id()))
+                                .filter(log -> log.offline()
+                                        || Uuids.toKafka(log.topicId()).equals(topic.id()))
                                 .isEmpty()) {
                     missing.add(new PartitionId(topic.id(), i));
                 }
@@ -85,10 +87,6 @@ final class DirectoryAudit {
             missing.retainAll(hadRecords);
         }
         return missing;
-    }
-
-    private static Uuid topicIdOf(PartitionLog log) {
-        return new Uuid(log.topicId().getMostSignificantBits(), log.topicId().getLeastSignificantBits());
     }
 
     /** Whether a directory has come online, or the cluster was upgraded, since the last stamp. */

@@ -58,7 +58,7 @@ public record Leaderless(SortedSet<Integer> down, SortedSet<Integer> offline) {
                 + " kafka-leader-election.sh --election-type unclean elects a running replica and loses those records";
     }
 
-    static String nodes(Collection<Integer> ids) {
+    public static String nodes(Collection<Integer> ids) {
         return (ids.size() == 1 ? "node " : "nodes ")
                 + ids.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }

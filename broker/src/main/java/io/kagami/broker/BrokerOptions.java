@@ -1,0 +1,134 @@
+package io.kagami.broker;
+
+import io.kagami.broker.api.coordinators.GroupOptions;
+import io.kagami.broker.api.coordinators.TxnOptions;
+import io.kagami.broker.clean.CleanerLoop;
+import io.kagami.broker.config.DynamicBrokerConfig;
+import io.kagami.broker.config.TopicConfigs;
+import io.kagami.broker.coordinator.TxnTopic;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.group.GroupLimits;
+import io.kagami.broker.core.txn.TxnLimits;
+import io.kagami.broker.net.ConnectionLimits;
+import io.kagami.log.LogName;
+import io.kagami.log.LogOptions;
+import io.kagami.log.clean.Compactor;
+import io.kagami.mirror.EngineOptions;
+import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.protocol.client.AdvertisedHosts;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.util.HashMap;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Translates the broker's configuration into the options of its parts. Dynamic settings are read at each call. */
+final class BrokerOptions {
+    private static final Logger LOG = LoggerFactory.getLogger(BrokerOptions.class);
+    private static final int INFLATED_MIN = 16 << 20;
+    private static final int INFLATED_MAX = 128 << 20;
+
+    private final BrokerConfig config;
+    private final DynamicBrokerConfig live;
+    private final BoundAddresses addresses;
+
+    BrokerOptions(BrokerConfig config, DynamicBrokerConfig live, BoundAddresses addresses) {
+        this.config = config;
+        this.live = live;
+        this.addresses = addresses;
+    }
+
+    static CleanerLoop.Settings cleanerSettings(BrokerConfig.Cleaning wanted) {
+        Compactor.Limits limits = new Compactor.Limits(
+                wanted.mapBytes(), wanted.mapLoadFactor(), wanted.bufferBytes(), inflatedBytesMax());
+        return new CleanerLoop.Settings(wanted.threads(), wanted.bytesPerSecond(), wanted.backoffMs(), limits);
+    }
+
+    static int inflatedBytesMax() {
+        return (int) Math.max(
+                INFLATED_MIN, Math.min(INFLATED_MAX, Runtime.getRuntime().maxMemory() / 8));
+    }
+
+    static String problem(String key, String value) {
+        return TopicConfigs.problem(Map.of(key, value)).orElse(null);
+    }
+
+    String topicDefault(String key) {
+        return TopicConfigs.known(key)
+                ? TopicConfigs.value(key, Map.of(), live.now().topicDefaults())
+                : null;
+    }
+
+    EngineOptions engineOptions() {
+        BrokerConfig.Mirroring wanted = live.now().mirroring();
+        return new EngineOptions(
+                wanted.refreshIntervalMs(),
+                wanted.fetchersPerBroker(),
+                new RetryPolicy(wanted.retryInitialMs(), wanted.retryMaxMs(), wanted.retryAttemptsMax()),
+                wanted.inFlightBytesMax(),
+                wanted.frameBytesMax(),
+                wanted.bytesPerSecond(),
+                AdvertisedHosts.of(
+                        wanted.sourceHosts(),
+                        addresses.listeners().values().stream()
+                                .map(InetSocketAddress::getPort)
+                                .toList()),
+                !live.isSet("mirror.num.replica.fetchers"));
+    }
+
+    GroupOptions groupOptions() {
+        BrokerConfig.Groups wanted = config.groups();
+        GroupLimits usual = GroupLimits.DEFAULT;
+        GroupLimits limits = new GroupLimits(
+                wanted.sessionTimeoutMinMs(),
+                wanted.sessionTimeoutMaxMs(),
+                wanted.initialRebalanceDelayMs(),
+                usual.newMemberMs(),
+                wanted.membersMax(),
+                usual.memberBytesMax(),
+                usual.groupBytesMax(),
+                usual.groupsMax(),
+                wanted.offsetMetadataBytesMax(),
+                wanted.offsetsRetentionMs());
+        return GroupOptions.defaults(addresses::advertised)
+                .with(limits, wanted.offsetsPartitions(), wanted.offsetsRetentionEveryMs())
+                .withReplicationFactor(config.cluster().offsetsReplicationFactor())
+                .with(() -> live.now().groups().consumers());
+    }
+
+    TxnOptions txnOptions() {
+        BrokerConfig.Transactions wanted = config.transactions();
+        return new TxnOptions(
+                new TxnTopic(wanted.statePartitions(), config.cluster().transactionsReplicationFactor()),
+                new TxnLimits(wanted.timeoutMaxMs(), wanted.idExpirationMs(), TxnLimits.DEFAULT.idsMax()));
+    }
+
+    LogOptions logOptions(ClusterImage image, LogName name) {
+        TopicImage topic = image.topics().get(name.topic());
+        return logOptions(name.topic(), topic == null ? Map.of() : topic.configs());
+    }
+
+    LogOptions logOptions(String topic, Map<String, String> overrides) {
+        BrokerConfig now = live.now();
+        return TopicConfigs.logOptions(overrides, OwnTopics.defaults(topic, now.topicDefaults()))
+                .withProducerExpiryMs(now.producerExpiryMs());
+    }
+
+    static ConnectionLimits.Limits connectionLimits(BrokerConfig.Connections wanted) {
+        Map<InetAddress, Integer> ofAddress = new HashMap<>();
+        wanted.ofHost().forEach((host, count) -> {
+            try {
+                for (InetAddress each : InetAddress.getAllByName(host)) {
+                    ofAddress.put(each, count);
+                }
+            } catch (UnknownHostException e) {
+                LOG.warn("max.connections.per.ip.overrides: host {} cannot be resolved; its override is ignored", host);
+            }
+        });
+        return new ConnectionLimits.Limits(wanted.max(), wanted.perAddress(), Map.copyOf(ofAddress));
+    }
+}
