@@ -59,8 +59,10 @@ final class PendingTruncation {
     /** A failed flush takes the log offline, and the truncation is repeated when it is {@link #reopened}. */
     void applied(Pending pending, boolean changed, Supplier<CompletionStage<Void>> flush) {
         appliedIndex = pending.index();
-        CompletionStage<Void> durable =
-                changed || stampOwed ? durable(flush.get()) : CompletableFuture.completedFuture(null);
+        // An empty log may replace a deleted one of the same topic id, which an earlier copy of the directory has.
+        CompletionStage<Void> durable = changed || stampOwed
+                ? durable(flush.get())
+                : pending.truncation().restarts() ? evidence.restamp() : CompletableFuture.completedFuture(null);
         stampOwed = false;
         flushing = flushing == null ? durable : flushing.thenCompose(earlier -> durable);
         flushing.thenRun(() -> {

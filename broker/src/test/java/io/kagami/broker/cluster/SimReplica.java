@@ -100,6 +100,7 @@ final class SimReplica {
             flushedAtMs = Math.max(flushedAtMs, world.nowMs + world.diskDelayMs());
             stampOwed = true;
         }
+        stampOwed |= truncation.restarts();
         replaced();
     }
 
