@@ -51,7 +51,9 @@ final class ClusterMember implements AutoCloseable {
         if (!cluster.image().brokers().singleNode()) {
             ControllerLink.requireListener(network);
         }
-        new StampFile(new FileDisk(), cluster.image().clusterId(), config.nodeId()).refuseForeign(config.logDirs());
+        StampFile stamps = new StampFile(new FileDisk(), cluster.image().clusterId(), config.nodeId());
+        stamps.refuseForeign(config.logDirs());
+        stamps.refuseRemovedByRecovery(config.logDirs(), cluster.image());
         this.cluster = cluster;
         this.nowMs = nowMs;
         this.files = new ReplicationFiles(config.metadataDir());

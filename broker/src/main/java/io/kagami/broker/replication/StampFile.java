@@ -1,5 +1,7 @@
 package io.kagami.broker.replication;
 
+import io.kagami.broker.core.cluster.BrokerImage;
+import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.replication.DirectoryStamp;
 import io.kagami.log.LogDirectories;
 import io.kagami.log.disk.Checkpoint;
@@ -8,6 +10,7 @@ import io.kagami.log.disk.FileReason;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -47,6 +50,42 @@ public final class StampFile {
                                 + ", not to node " + nodeId + " of cluster " + clusterId
                                 + ". Mount this node's own directories, or correct log.dirs. If its logs are not needed, empty it.");
             }
+        }
+    }
+
+    /**
+     * A node that a quorum recovery removed may have the only copy of records that the recovery lost. It hosts nothing any more, so it would
+     * delete them. Its metadata directory reveals that, unless it is lost.
+     *
+     * @throws IOException if one of the directories has logs from before the recovery, and is not a survivor's
+     */
+    public void refuseRemovedByRecovery(List<Path> directories, ClusterImage image) throws IOException {
+        long recoveryIndex = image.incidents().recoveryIndex();
+        Optional<BrokerImage> registered = image.brokers().node(nodeId);
+        Map<Uuid, Long> known = registered.map(BrokerImage::stamps).orElse(Map.of());
+        for (Path directory : directories) {
+            if (recoveryIndex == 0 || !LogDirectories.holdsLogs(directory)) {
+                continue;
+            }
+            boolean removed = readIfPossible(directory)
+                    .map(stamp -> stamp.value() < recoveryIndex
+                            && (registered.isEmpty() || (!known.isEmpty() && !known.containsKey(stamp.directoryId()))))
+                    .orElse(registered.isEmpty());
+            if (removed) {
+                throw new IOException(
+                        "The cluster was recovered on another node, without the log directory " + directory
+                                + ". It may have records that the recovery lost, so it is left unchanged."
+                                + " Move it away, and start this node with an empty one.");
+            }
+        }
+    }
+
+    private Optional<DirectoryStamp> readIfPossible(Path directory) {
+        try {
+            return read(directory);
+        } catch (IOException e) {
+            LOG.warn("The stamp of {} cannot be read: {}", directory, FileReason.of(e));
+            return Optional.empty();
         }
     }
 

@@ -285,6 +285,9 @@ class RecoverCommandTest {
 
         assertThatThrownBy(() -> start(2)).hasCauseInstanceOf(Superseded.class);
         assertThat(recover(3, "--yes")).as("a second recovery").isEqualTo(RecoverCommand.FAILED);
+        Files.move(data(2).resolve("cluster_metadata"), dir.resolve("old-metadata-2"));
+        assertThatThrownBy(() -> start(2)).as("with its logs only").hasRootCauseInstanceOf(IOException.class);
+        assertThat(data(2).resolve("elsewhere-0")).isNotEmptyDirectory();
         Files.move(data(2), dir.resolve("old-2"));
         start(2);
         create(new NewTopic("on-both", 1, (short) 2));
