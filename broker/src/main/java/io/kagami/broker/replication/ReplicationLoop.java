@@ -19,6 +19,7 @@ import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.partition.Replica;
 import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.peer.ControllerChannel.Kind;
+import io.kagami.log.LogView;
 import io.kagami.protocol.Causes;
 import io.kagami.raft.Quorum;
 import java.nio.ByteBuffer;
@@ -301,11 +302,13 @@ public final class ReplicationLoop implements AutoCloseable {
             return LocalReplica.offline(replica.id());
         }
         PartitionImage known = replica.role().image();
+        LogView view = replica.view();
         return LocalReplica.of(
                 replica.id(),
                 cluster.nodeId(),
                 known,
-                replica.view(),
+                view,
+                replica.watermarks(view).high(),
                 replica.role().unreported(),
                 replica.truncatedIndex());
     }

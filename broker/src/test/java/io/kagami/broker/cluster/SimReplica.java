@@ -118,7 +118,8 @@ final class SimReplica {
             return LocalReplica.offline(id);
         }
         long truncatedIndex = world.planted == Fault.REPORT_BEFORE_FLUSH ? appliedIndex : durableIndex;
-        LocalReplica report = LocalReplica.of(id, broker.id, image, log, null, truncatedIndex);
+        LocalReplica report =
+                LocalReplica.of(id, broker.id, image, log, state.watermarks().high(), null, truncatedIndex);
         if (report.point() != null
                 && world.planted == (dueByElection ? Fault.NO_POINT_AFTER_ELECTION : Fault.NO_POINT_AT_START)) {
             TruncationPoint none = new TruncationPoint(id, image.leaderEpoch(), NOTHING, false);

@@ -55,6 +55,16 @@ record LogComparison(
         return bestOrLonger(intact.isEmpty() ? candidates : intact, candidates);
     }
 
+    /** Whether the winner knows of committed records that all members of the last known ELR have lost. They may have lost later ones too. */
+    boolean provesLoss(int winner) {
+        LogEnd end = logEnds.get(winner);
+        return end != null
+                && !lastKnownElr.contains(winner)
+                && highest(lastKnownElr)
+                        .filter(baseline -> end.highWatermark() > baseline.offset())
+                        .isPresent();
+    }
+
     private List<Integer> bestOrLonger(List<Integer> trusted, List<Integer> others) {
         Optional<LogEnd> baseline = highest(trusted);
         if (baseline.isEmpty()) {

@@ -270,6 +270,7 @@ final class PartitionChange {
                 .or(brokers.tracksDamage() ? this::bestOfComparedLogs : this::mostCompleteOfVersion4);
         Optional<Integer> unclean = uncleanRequested || policy.uncleanElection() ? leastBehind() : Optional.empty();
         if (clean.isPresent() && !(elr.isEmpty() && lastKnownElr.isEmpty())) {
+            lossy |= elr.isEmpty() && comparison().provesLoss(clean.get());
             replaceIsr(List.of(clean.get()));
             lead(clean.get());
         } else if (clean.isPresent() || unclean.isPresent()) {

@@ -164,13 +164,15 @@ final class ReplicationCodec {
     private static void write(ByteWriter out, LogEnd end, boolean withEpochs) {
         out.int32(end.epoch()).int64(end.offset());
         if (withEpochs) {
-            out.list(end.epochs(), start -> out.int32(start.epoch()).int64(start.offset()));
+            out.list(end.epochs(), start -> out.int32(start.epoch()).int64(start.offset()))
+                    .int64(end.highWatermark());
         }
     }
 
     private static LogEnd readLogEnd(ByteReader in, boolean withEpochs) {
-        return new LogEnd(
-                in.int32(), in.int64(), withEpochs ? in.list(() -> new EpochStart(in.int32(), in.int64())) : List.of());
+        return withEpochs
+                ? new LogEnd(in.int32(), in.int64(), in.list(() -> new EpochStart(in.int32(), in.int64())), in.int64())
+                : new LogEnd(in.int32(), in.int64());
     }
 
     private static void writeStamps(ByteWriter out, Map<Uuid, Long> stamps) {

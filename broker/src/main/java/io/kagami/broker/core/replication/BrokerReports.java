@@ -49,6 +49,7 @@ public final class BrokerReports {
                 int self,
                 PartitionImage followed,
                 LogView log,
+                long highWatermark,
                 Failure unreported,
                 long truncatedIndex) {
             boolean due = followed.leader() == self
@@ -57,7 +58,7 @@ public final class BrokerReports {
             return new LocalReplica(
                     id,
                     followed.leader() == PartitionImage.NO_LEADER
-                            ? new LogEnd(log.lastEpoch(), log.endOffset(), lastEpochs(log))
+                            ? new LogEnd(log.lastEpoch(), log.endOffset(), lastEpochs(log), highWatermark)
                             : new LogEnd(log.lastEpoch(), log.endOffset()),
                     unreported,
                     truncatedIndex,

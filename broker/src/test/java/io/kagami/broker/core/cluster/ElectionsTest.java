@@ -78,7 +78,7 @@ class ElectionsTest {
         for (int i = 3; i < numbers.length; i += 2) {
             epochs.add(new EpochStart(numbers[i], numbers[i + 1]));
         }
-        return new LogEnd(numbers[1], numbers[2], epochs);
+        return new LogEnd(numbers[1], numbers[2], epochs, 0);
     }
 
     private void configure(String key, String value) {

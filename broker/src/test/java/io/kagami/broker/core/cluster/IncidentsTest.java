@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.Incident.Affected;
 import io.kagami.broker.core.cluster.Incident.Kind;
+import io.kagami.broker.core.cluster.PartitionImage.EpochStart;
 import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
 import io.kagami.broker.core.cluster.ReplicationChange.Failure;
 import io.kagami.broker.core.cluster.ReplicationChange.IncidentsDated;
@@ -20,6 +21,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@link TestCluster} passes every state through a snapshot, so these tests also cover the stored form. */
@@ -62,6 +64,27 @@ class IncidentsTest {
 
         assertThat(cluster.partition().leader()).isEqualTo(2);
         assertThat(incidents(cluster)).isEmpty();
+    }
+
+    /** Broker 1 was alone in the ISR, and returns with 28 records. Broker 2 left the ISR last, and has 81. */
+    @ParameterizedTest
+    @CsvSource({"28, false", "29, true"})
+    void aLongerLogIsALossOnlyIfTheLastInSyncReplicaLacksCommittedRecords(long highWatermark, boolean recorded) {
+        TestCluster cluster = TestCluster.of(2).withTopic("orders", 1, 1, 2);
+        cluster.changeIsr(1);
+        cluster.restart(1, false);
+        cluster.unfence(1);
+        List<EpochStart> epochs = List.of(new EpochStart(0, 0));
+        Map.of(1, new LogEnd(0, 28, epochs, 28), 2, new LogEnd(0, 81, epochs, highWatermark))
+                .forEach((broker, end) -> cluster.apply(new LogEndsReported(
+                        broker,
+                        cluster.epoch(broker),
+                        List.of(new LogEndReport(PARTITION, cluster.partition().leaderEpoch(), end)))));
+
+        assertThat(cluster.partition().leader()).isEqualTo(2);
+        assertThat(incidents(cluster))
+                .extracting(Incident::kind)
+                .isEqualTo(recorded ? List.of(Kind.UNCLEAN_ELECTION) : List.of());
     }
 
     @Test
