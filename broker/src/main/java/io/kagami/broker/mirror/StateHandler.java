@@ -40,6 +40,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -197,6 +198,11 @@ final class StateHandler {
                     Errors.INVALID_REQUEST.code(),
                     "The leader epoch must be between 0 and " + most + ", not " + each.leaderEpoch() + ".");
         }
+        if (cluster.image()
+                .partition(new PartitionId(each.topicId(), each.partition()))
+                .isEmpty()) {
+            throw new Refused(Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "The partition does not exist.");
+        }
         return local.raiseLeaderEpoch(
                         new MirrorPartition("", name(each.topicId()), each.topicId(), each.partition()),
                         each.leaderEpoch())
@@ -239,6 +245,8 @@ final class StateHandler {
             code = fenced.errorCode();
         } else if (why instanceof Refused refused) {
             code = refused.errorCode();
+        } else if (why instanceof ApiException) {
+            code = Errors.forException(why).code();
         } else if (why instanceof IllegalArgumentException) {
             code = Errors.INVALID_REQUEST.code();
         } else if (why instanceof IllegalStateException) {
