@@ -1,6 +1,7 @@
 package io.kagami.broker.core.cluster;
 
 import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +20,9 @@ record LogComparison(
         List<Integer> lastRemoved,
         List<Integer> lost,
         Map<Integer, LogEnd> logEnds) {
+
+    /** Of two logs with the same end, the one with the lower start has missed a deletion of records. */
+    private static final Comparator<LogEnd> ORDER = LogEnd.ORDER.thenComparingLong(LogEnd::startOffset);
 
     static LogComparison of(PartitionImage partition) {
         return new LogComparison(
@@ -74,11 +78,11 @@ record LogComparison(
                 filter(others, id -> logEnds.containsKey(id) && logEnds.get(id).continues(baseline.get()));
         List<Integer> finalists = longer.isEmpty() ? trusted : longer;
         LogEnd best = highest(finalists).orElseThrow();
-        return filter(finalists, id -> logEnds.containsKey(id) && LogEnd.ORDER.compare(logEnds.get(id), best) == 0);
+        return filter(finalists, id -> logEnds.containsKey(id) && ORDER.compare(logEnds.get(id), best) == 0);
     }
 
     private Optional<LogEnd> highest(List<Integer> ids) {
-        return ids.stream().filter(logEnds::containsKey).map(logEnds::get).max(LogEnd.ORDER);
+        return ids.stream().filter(logEnds::containsKey).map(logEnds::get).max(ORDER);
     }
 
     private static List<Integer> filter(List<Integer> ids, IntPredicate test) {

@@ -43,9 +43,9 @@ public record PartitionImage(
      * The epoch of a log's last batch, and its end offset.
      *
      * @param epochs the log's last epochs, newest first; empty before metadata version 5
-     * @param highWatermark the replica's own; 0 before metadata version 5
+     * @param highWatermark the replica's own; 0 before metadata version 5, as is {@code startOffset}
      */
-    public record LogEnd(int epoch, long offset, List<EpochStart> epochs, long highWatermark) {
+    public record LogEnd(int epoch, long offset, List<EpochStart> epochs, long highWatermark, long startOffset) {
         public static final int EPOCHS_MAX = 8;
 
         static final Comparator<LogEnd> ORDER =
@@ -56,7 +56,7 @@ public record PartitionImage(
         }
 
         public LogEnd(int epoch, long offset) {
-            this(epoch, offset, List.of(), 0);
+            this(epoch, offset, List.of(), 0, 0);
         }
 
         /** Whether this log has the other one's records and further ones. Records below the listed epochs are taken to match. */

@@ -165,13 +165,19 @@ final class ReplicationCodec {
         out.int32(end.epoch()).int64(end.offset());
         if (withEpochs) {
             out.list(end.epochs(), start -> out.int32(start.epoch()).int64(start.offset()))
-                    .int64(end.highWatermark());
+                    .int64(end.highWatermark())
+                    .int64(end.startOffset());
         }
     }
 
     private static LogEnd readLogEnd(ByteReader in, boolean withEpochs) {
         return withEpochs
-                ? new LogEnd(in.int32(), in.int64(), in.list(() -> new EpochStart(in.int32(), in.int64())), in.int64())
+                ? new LogEnd(
+                        in.int32(),
+                        in.int64(),
+                        in.list(() -> new EpochStart(in.int32(), in.int64())),
+                        in.int64(),
+                        in.int64())
                 : new LogEnd(in.int32(), in.int64());
     }
 

@@ -58,7 +58,8 @@ public final class BrokerReports {
             return new LocalReplica(
                     id,
                     followed.leader() == PartitionImage.NO_LEADER
-                            ? new LogEnd(log.lastEpoch(), log.endOffset(), lastEpochs(log), highWatermark)
+                            ? new LogEnd(
+                                    log.lastEpoch(), log.endOffset(), lastEpochs(log), highWatermark, log.startOffset())
                             : new LogEnd(log.lastEpoch(), log.endOffset()),
                     unreported,
                     truncatedIndex,

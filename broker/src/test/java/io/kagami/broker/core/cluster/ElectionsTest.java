@@ -30,6 +30,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ElectionsTest {
     private TestCluster cluster = TestCluster.of(4).withTopic("t", 2, 1, 2, 3);
@@ -78,7 +79,7 @@ class ElectionsTest {
         for (int i = 3; i < numbers.length; i += 2) {
             epochs.add(new EpochStart(numbers[i], numbers[i + 1]));
         }
-        return new LogEnd(numbers[1], numbers[2], epochs, 0);
+        return new LogEnd(numbers[1], numbers[2], epochs, 0, 0);
     }
 
     private void configure(String key, String value) {
@@ -283,5 +284,22 @@ class ElectionsTest {
     private static void assertRefused(Optional<Refusal> refusal, Errors error, String text) {
         assertThat(refusal.orElseThrow().errorCode()).isEqualTo(error.code());
         assertThat(refusal.orElseThrow().message()).contains(text);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void aCopyFromBeforeADeletionOfRecordsIsNotElected(int restored) {
+        TestCluster site = TestCluster.of(3).withTopic("t", 2, 1, 2, 3);
+        List<Integer> brokers = List.of(3, 2, 1);
+        brokers.forEach(id -> site.restart(id, false));
+        brokers.forEach(site::unfence);
+        for (int id : brokers) {
+            LogEnd end = new LogEnd(0, 200, List.of(new EpochStart(0, 0)), 200, id == restored ? 0 : 150);
+            LogEndReport report =
+                    new LogEndReport(TestCluster.PARTITION, site.partition().leaderEpoch(), end);
+            site.apply(new LogEndsReported(id, site.epoch(id), List.of(report)));
+        }
+
+        assertThat(site.partition().leader()).isIn(brokers).isNotEqualTo(restored);
     }
 }

@@ -75,7 +75,7 @@ class IncidentsTest {
         cluster.restart(1, false);
         cluster.unfence(1);
         List<EpochStart> epochs = List.of(new EpochStart(0, 0));
-        Map.of(1, new LogEnd(0, 28, epochs, 28), 2, new LogEnd(0, 81, epochs, highWatermark))
+        Map.of(1, new LogEnd(0, 28, epochs, 28, 0), 2, new LogEnd(0, 81, epochs, highWatermark, 0))
                 .forEach((broker, end) -> cluster.apply(new LogEndsReported(
                         broker,
                         cluster.epoch(broker),
