@@ -106,7 +106,9 @@ public record LeaderResponse(
         Walk walk = BatchWalker.walk(records, true);
         if (walk.batches() == 0) {
             if (walk.fault() != null) {
-                throw new CorruptRecordException("The leader of " + log.name() + " sent a corrupt " + walk.fault());
+                throw new CorruptRecordException(
+                        "The leader of " + log.name() + " sent a corrupt " + walk.fault()
+                                + ". If another replica is in sync, stop the leader and remove its directory of this partition");
             }
             return;
         }

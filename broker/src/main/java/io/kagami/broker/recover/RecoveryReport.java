@@ -60,6 +60,7 @@ final class RecoveryReport {
                 Copy.INCOMPLETE,
                 "Partitions that may lose their newest records, because no survivor was in sync");
         list(recovery, Copy.NONE, "Partitions that lose all records, because no survivor has their log");
+        out.println("The contents of the logs were not read. A damaged log is found at the start, and stays offline.");
         out.println("If the other voters went on without this node, everything that they accepted since is lost too:"
                 + " records, offsets, failovers and changes of metadata.");
         out.println();

@@ -41,12 +41,16 @@ public final class DiskSpace {
         }
     }
 
-    /** The state at one moment. */
-    public record Usage(Path directory, Level level, long freeBytes, long floorBytes) {
+    /**
+     * The state at one moment.
+     *
+     * @param resumeBytes the free space at which leaders take records again
+     */
+    public record Usage(Path directory, Level level, long freeBytes, long floorBytes, long resumeBytes) {
         @Override
         public String toString() {
             return "No space left above the floor in " + directory + " (" + mebibytes(freeBytes) + " free, floor "
-                    + mebibytes(floorBytes) + ")";
+                    + mebibytes(floorBytes) + ", writes resume at " + mebibytes(resumeBytes) + ")";
         }
 
         private static String mebibytes(long bytes) {
@@ -96,7 +100,7 @@ public final class DiskSpace {
 
     /** Does not access the disk. */
     public synchronized Usage usage() {
-        return new Usage(directory, level, Math.max(0, freeBytes), floorBytes);
+        return new Usage(directory, level, Math.max(0, freeBytes), floorBytes, leadersResumeBytes);
     }
 
     /** The bytes that leaders may still write. */

@@ -42,7 +42,7 @@ final class FailoverDisks {
                             Severity.ERROR,
                             "DISK",
                             null,
-                            Texts.some(blocked) + ": no room for records: " + description);
+                            Texts.some(blocked) + ": too few replicas have room for records: " + description);
         });
     }
 
