@@ -142,7 +142,7 @@ class AccessControlIT {
                     .containsExactly("team-own", "team-synced");
         }
         assertThat(kagami.audit("mirror.alter"))
-                .filteredOn(line -> line.contains("\"User:team\""))
+                .filteredOn(line -> line.contains("\"User:team\"") && line.contains("\"error\":\"NONE\""))
                 .singleElement()
                 .asString()
                 .contains("team-own", "bootstrap.servers");

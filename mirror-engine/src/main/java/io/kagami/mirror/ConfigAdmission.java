@@ -28,16 +28,18 @@ public final class ConfigAdmission {
     /**
      * An accepted change.
      *
-     * @param changes what to store; null values delete their keys
+     * @param changes what to store; null values delete their keys. A change of one connection setting stores all of them.
      * @param config the mirror's configuration afterwards
      */
     public record Admitted(Map<String, String> changes, MirrorConfig config, List<String> warnings) {}
 
     private final MirrorCredentials credentials;
+    private final ConnectionChanges connectionChanges;
     private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
 
     public ConfigAdmission(MirrorCredentials credentials) {
         this.credentials = credentials;
+        this.connectionChanges = new ConnectionChanges(credentials);
     }
 
     /** Runs a change after all earlier ones are stored, on a thread that may block. Two changes that are each valid may be invalid together. */
@@ -80,7 +82,8 @@ public final class ConfigAdmission {
         unchanged.keySet().removeAll(changes.keySet());
         MirrorConfig config = MirrorConfig.read(merged(unchanged, keys.accepted()));
         problems.addAll(config.problems());
-        SecretReuse.error(stored, changes).ifPresent(problems::add);
+        SecretReuse.error(unchanged, connectionChanges.keys(mirror, stored, changes))
+                .ifPresent(problems::add);
         List<String> warnings = new ArrayList<>(keys.warnings());
         try {
             // Other keys can be changed while the key file is missing.
@@ -91,12 +94,24 @@ public final class ConfigAdmission {
             }
             credentials.requireKeyFor(changes);
             if (problems.isEmpty()) {
-                return new Admitted(validateOnly ? Map.of() : credentials.encrypt(mirror, changes), config, warnings);
+                Map<String, String> toStore = validateOnly
+                        ? Map.of()
+                        : ConnectionChanges.asUnit(stored, credentials.encrypt(mirror, changes));
+                return new Admitted(toStore, config, warnings);
             }
         } catch (SecurityFault e) {
             problems.add(e.getMessage());
         }
         throw MirrorConfig.invalid(problems.stream().distinct().toList());
+    }
+
+    /**
+     * Whether a change decides which ACLs the mirror syncs, or where they come from. May read the key file.
+     *
+     * @param requested as for {@link #admit}
+     */
+    public boolean affectsAclSync(MirrorSpec mirror, Map<String, String> requested) {
+        return connectionChanges.affectAclSync(mirror, requested);
     }
 
     private static Map<String, String> merged(Map<String, String> unchanged, Map<String, String> values) {

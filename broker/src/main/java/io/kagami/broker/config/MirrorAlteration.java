@@ -6,6 +6,7 @@ import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.config.ConfigEdits.Keys;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.security.Access;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.MirrorKey;
 import io.kagami.mirror.MirrorSpec;
@@ -19,10 +20,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Changes the configuration of a mirror. */
+/**
+ * Changes the configuration of a mirror. Whoever controls an ACL sync can grant any right, so a change that affects one also needs the right to
+ * create ACLs. That is checked here, not in a guard, because it depends on the stored configuration to which the change is applied.
+ */
 public final class MirrorAlteration {
     private static final int NAMED_MAX = 10;
 
@@ -49,22 +54,20 @@ public final class MirrorAlteration {
     }
 
     /** Completes with null, or with why it was not made; with error 0 it was, and the message says what follows from it. */
-    public CompletableFuture<Refusal> alter(String name, Changes wanted, boolean validateOnly) {
-        return admission.inOrder(() -> alterNow(name, wanted, validateOnly));
+    public CompletableFuture<Refusal> alter(String name, Changes wanted, boolean validateOnly, Access access) {
+        return admission.inOrder(() -> alterNow(name, wanted, validateOnly, access));
     }
 
-    private CompletableFuture<Refusal> alterNow(String name, Changes wanted, boolean validateOnly) {
+    private CompletableFuture<Refusal> alterNow(String name, Changes wanted, boolean validateOnly, Access access) {
         MirrorSpec mirror = cluster.image().mirrors().get(name);
         if (mirror == null) {
             return refused(
                     new Refusal(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror '" + name + "'."));
         }
         Map<String, String> changes = new HashMap<>();
-        Refusal refusal =
-                wanted.collect(new Now(mirror), mirror.configs(), changes).orElse(null);
-        if (refusal == null) {
-            refusal = pinned(mirror, changes);
-        }
+        Refusal refusal = wanted.collect(new Now(mirror), mirror.configs(), changes)
+                .or(() -> aclSyncDenial(mirror, changes, access))
+                .orElseGet(() -> pinned(mirror, changes));
         if (refusal != null) {
             return refused(refusal);
         }
@@ -84,6 +87,15 @@ public final class MirrorAlteration {
         return cluster.alterMirrorConfigs(name, admitted.changes())
                 .handle((image, failure) -> failure == null ? note : MetadataErrors.refusalIn(failure))
                 .toCompletableFuture();
+    }
+
+    private Optional<Refusal> aclSyncDenial(MirrorSpec mirror, Map<String, String> changes, Access access) {
+        return !admission.affectsAclSync(mirror, changes) || access.checkOnCluster(AclOperation.ALTER)
+                ? Optional.empty()
+                : Optional.of(
+                        Refusal.of(
+                                Errors.CLUSTER_AUTHORIZATION_FAILED,
+                                "Changing which ACLs a mirror syncs, or the connection over which it syncs them, also needs ALTER on the cluster."));
     }
 
     private static CompletableFuture<Refusal> refused(Refusal refusal) {

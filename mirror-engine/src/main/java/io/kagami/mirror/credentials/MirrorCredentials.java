@@ -75,8 +75,9 @@ public final class MirrorCredentials {
         }
     }
 
+    /** Includes every value that looks encrypted, so that decrypting a stored value returns exactly what the request contained. */
     private static boolean needsEncryption(String key, String value) {
-        return value != null && !value.isBlank() && SecurityKeys.isSecret(key, value);
+        return value != null && !value.isBlank() && (SecurityKeys.isSecret(key, value) || isEncrypted(key, value));
     }
 
     /** A copy with the secrets encrypted; null values stay. */

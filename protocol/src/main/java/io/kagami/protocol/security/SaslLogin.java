@@ -65,11 +65,7 @@ final class SaslLogin {
     SaslLogin(SecuritySettings settings, InstantSource clock) {
         this.settings = settings;
         this.clock = clock;
-        String named = settings.text(SaslConfigs.SASL_MECHANISM);
-        mechanism = MODULES.keySet().stream()
-                .filter(named::equalsIgnoreCase)
-                .findAny()
-                .orElse(named);
+        mechanism = mechanismNamed(settings.text(SaslConfigs.SASL_MECHANISM));
         validate();
         loginClass = type(SaslConfigs.SASL_LOGIN_CLASS, Login.class, DefaultLogin.class);
         loginHandler = type(
@@ -84,6 +80,14 @@ final class SaslLogin {
                     case OAUTHBEARER -> OAuthBearerSaslClientCallbackHandler.class;
                     default -> SaslClientCallbackHandler.class;
                 });
+    }
+
+    /** The names of the built-in mechanisms are case-insensitive. */
+    static String mechanismNamed(String name) {
+        return MODULES.keySet().stream()
+                .filter(name::equalsIgnoreCase)
+                .findAny()
+                .orElse(name);
     }
 
     private void validate() {

@@ -33,7 +33,7 @@ final class SecuritySettings {
 
     private final SecurityPolicy policy;
     private final SecurityProtocol protocol;
-    private final Map<String, String> given = new TreeMap<>();
+    private final Map<String, String> given;
     private final Map<String, Object> values = new HashMap<>();
     private final JaasEntry jaas;
 
@@ -41,17 +41,8 @@ final class SecuritySettings {
     SecuritySettings(Map<String, String> configs, SecurityPolicy policy) {
         this.policy = policy;
         this.protocol = ClientSecurity.protocol(configs);
-        SecurityKeys.select(configs).forEach((key, value) -> {
-            if (!value.isBlank() || key.equals(SslConfigs.SSL_ENDPOINT_IDENTIFICATION_ALGORITHM_CONFIG)) {
-                given.put(key, value.strip());
-            }
-        });
-        Map<String, String> effective = new HashMap<>(given);
-        effective.putIfAbsent(SaslConfigs.SASL_LOGIN_CONNECT_TIMEOUT_MS, LOGIN_TIMEOUT_MS);
-        effective.putIfAbsent(SaslConfigs.SASL_LOGIN_READ_TIMEOUT_MS, LOGIN_TIMEOUT_MS);
-        // The connection is retried anyway; long retries inside a login would hide its error behind a timeout.
-        effective.putIfAbsent(SaslConfigs.SASL_LOGIN_RETRY_BACKOFF_MAX_MS, "500");
-        effective.replace(SaslConfigs.SASL_LOGIN_CALLBACK_HANDLER_CLASS, OLD_OAUTH_HANDLER, OAUTH_HANDLER);
+        this.given = given(configs);
+        Map<String, String> effective = effective(given);
         List<String> problems = new ArrayList<>();
         SecurityKeys.definitions().forEach((key, definition) -> {
             try {
@@ -67,6 +58,28 @@ final class SecuritySettings {
         }
         jaas = values.get(SaslConfigs.SASL_JAAS_CONFIG) instanceof Password text ? new JaasEntry(text) : null;
         checkResources();
+    }
+
+    /** The keys that are set. A blank value means unset, except that it turns the host name check off. */
+    static Map<String, String> given(Map<String, String> configs) {
+        Map<String, String> given = new TreeMap<>();
+        SecurityKeys.select(configs).forEach((key, value) -> {
+            if (!value.isBlank() || key.equals(SslConfigs.SSL_ENDPOINT_IDENTIFICATION_ALGORITHM_CONFIG)) {
+                given.put(key, value.strip());
+            }
+        });
+        return given;
+    }
+
+    /** Adds Kagami's own defaults and resolves old class names. */
+    static Map<String, String> effective(Map<String, String> given) {
+        Map<String, String> effective = new HashMap<>(given);
+        effective.putIfAbsent(SaslConfigs.SASL_LOGIN_CONNECT_TIMEOUT_MS, LOGIN_TIMEOUT_MS);
+        effective.putIfAbsent(SaslConfigs.SASL_LOGIN_READ_TIMEOUT_MS, LOGIN_TIMEOUT_MS);
+        // The connection is retried anyway; long retries inside a login would hide its error behind a timeout.
+        effective.putIfAbsent(SaslConfigs.SASL_LOGIN_RETRY_BACKOFF_MAX_MS, "500");
+        effective.replace(SaslConfigs.SASL_LOGIN_CALLBACK_HANDLER_CLASS, OLD_OAUTH_HANDLER, OAUTH_HANDLER);
+        return effective;
     }
 
     private Object parse(ConfigDef.ConfigKey definition, String text) {

@@ -15,6 +15,7 @@ import io.kagami.broker.config.TopicDefaults;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.MirrorConfig;
@@ -103,7 +104,7 @@ final class AlterConfigsHandler {
                         true,
                         ConfigEdits.malformed(resource.configs()),
                         (keys, now, changes) -> ConfigEdits.collect(resource.configs(), keys, changes))));
-        return alterAll(asked, body.validateOnly(), refusals -> {
+        return alterAll(asked, body.validateOnly(), session.access(), refusals -> {
             IncrementalAlterConfigsResponseData answer = new IncrementalAlterConfigsResponseData();
             for (int i = 0; i < asked.size(); i++) {
                 Refusal refusal = refusals.get(i);
@@ -128,7 +129,7 @@ final class AlterConfigsHandler {
                         false,
                         malformed(resource.configs()),
                         (keys, now, changes) -> replacement(resource.configs(), now, changes))));
-        return alterAll(asked, body.validateOnly(), refusals -> {
+        return alterAll(asked, body.validateOnly(), session.access(), refusals -> {
             AlterConfigsResponseData answer = new AlterConfigsResponseData();
             for (int i = 0; i < asked.size(); i++) {
                 Refusal refusal = refusals.get(i);
@@ -145,7 +146,7 @@ final class AlterConfigsHandler {
 
     /** @param answer gets one entry for each resource, null where it was altered */
     private CompletionStage<ApiMessage> alterAll(
-            List<Asked> asked, boolean validateOnly, Function<List<Refusal>, ApiMessage> answer) {
+            List<Asked> asked, boolean validateOnly, Access access, Function<List<Refusal>, ApiMessage> answer) {
         Map<Resource, Integer> times = new HashMap<>();
         asked.forEach(one -> times.merge(one.resource(), 1, Integer::sum));
         List<CompletableFuture<Refusal>> results = new ArrayList<>();
@@ -154,7 +155,7 @@ final class AlterConfigsHandler {
                     times.get(one.resource()) > 1
                             ? CompletableFuture.completedFuture(
                                     refusal(Errors.INVALID_REQUEST, "Each resource must appear at most once."))
-                            : alter(one, validateOnly));
+                            : alter(one, validateOnly, access));
         }
         return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> {
@@ -169,12 +170,12 @@ final class AlterConfigsHandler {
     }
 
     /** Completes with null when it was altered; a message beside error 0 is a note, which our own shell reads and others pass over. */
-    private CompletableFuture<Refusal> alter(Asked asked, boolean validateOnly) {
+    private CompletableFuture<Refusal> alter(Asked asked, boolean validateOnly, Access access) {
         if (asked.malformed().isPresent()) {
             return CompletableFuture.completedFuture(asked.malformed().get());
         }
         if (asked.type() == MirrorResource.TYPE) {
-            return mirrors.alter(asked.name(), asked.changes(), validateOnly);
+            return mirrors.alter(asked.name(), asked.changes(), validateOnly, access);
         }
         if (asked.type() == ConfigResource.Type.CLIENT_METRICS.id()) {
             return subscriptions.alter(asked.name(), asked.changes(), validateOnly);

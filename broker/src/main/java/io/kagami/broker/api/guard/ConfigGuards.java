@@ -7,13 +7,10 @@ import static io.kagami.protocol.acl.AclResource.TOPIC;
 import static org.apache.kafka.common.acl.AclOperation.ALTER_CONFIGS;
 import static org.apache.kafka.common.acl.AclOperation.DESCRIBE_CONFIGS;
 
-import io.kagami.mirror.MirrorKey;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.acl.AclResource;
-import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
@@ -26,7 +23,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Guards of the config APIs. */
+/** Guards of the config APIs. MirrorAlteration checks the further right that a change to an ACL sync needs. */
 final class ConfigGuards {
 
     private ConfigGuards() {}
@@ -48,19 +45,12 @@ final class ConfigGuards {
             return call.error(DESCRIBE_CONFIGS, type, name);
         }
 
-        Errors alterError(Call call, Supplier<Collection<String>> changedKeys) {
-            Errors error = call.error(ALTER_CONFIGS, type, name);
-            return error == Errors.NONE
-                            && type == CLUSTER_MIRROR
-                            && !MirrorGuards.mayChange(call, name, changedKeys.get())
-                    ? Errors.CLUSTER_AUTHORIZATION_FAILED
-                    : error;
+        Errors alterError(Call call) {
+            return call.error(ALTER_CONFIGS, type, name);
         }
 
         String denial(Call call, AclOperation operation) {
-            return call.access().allows(operation, type, name)
-                    ? MirrorGuards.ACL_SYNC_DENIED
-                    : call.denial(operation, type, name);
+            return call.denial(operation, type, name);
         }
     }
 
@@ -87,7 +77,7 @@ final class ConfigGuards {
         List<Call.Rejected<IncrementalAlterConfigsRequestData.AlterConfigsResource>> rejected =
                 Call.reject(call.body(IncrementalAlterConfigsRequestData.class).resources(), resource -> Target.of(
                                 resource.resourceType(), resource.resourceName())
-                        .alterError(call, () -> Call.map(resource.configs(), config -> config.name())));
+                        .alterError(call));
         return call.proceed(
                 IncrementalAlterConfigsResponseData.class,
                 response -> rejected.forEach(each -> {
@@ -102,12 +92,11 @@ final class ConfigGuards {
                 }));
     }
 
-    /** AlterConfigs replaces the whole configuration, so it changes every key of a mirror. */
     static CompletionStage<ApiMessage> alter(Call call) {
         List<Call.Rejected<AlterConfigsRequestData.AlterConfigsResource>> rejected =
                 Call.reject(call.body(AlterConfigsRequestData.class).resources(), resource -> Target.of(
                                 resource.resourceType(), resource.resourceName())
-                        .alterError(call, MirrorKey::allNames));
+                        .alterError(call));
         return call.proceed(
                 AlterConfigsResponseData.class,
                 response -> rejected.forEach(each -> {

@@ -11,7 +11,6 @@ import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
 
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.MirrorKey;
-import io.kagami.mirror.MirrorSpec;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
@@ -27,7 +26,6 @@ import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.acl.Acl;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
@@ -36,9 +34,6 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Guards of the mirror requests. Whoever chooses the source of an ACL sync can grant any right, so that also needs the right to create ACLs. */
 final class MirrorGuards {
-
-    static final String ACL_SYNC_DENIED =
-            "Changing which ACLs a mirror syncs, or where from, also needs ALTER on the cluster.";
 
     private static final String ACLS_EXCLUDE = MirrorKey.ACLS_EXCLUDE.key();
 
@@ -52,12 +47,13 @@ final class MirrorGuards {
                         CLUSTER_MIRROR,
                         call.body(CreateClusterMirrorRequest.class).mirror(),
                         MirrorGuards::create);
+            // MirrorAlteration checks the further right that a change to an ACL sync needs.
             case ALTER_CLUSTER_MIRROR ->
-                call -> call.require(
+                Guard.single(
                         ALTER_CONFIGS,
                         CLUSTER_MIRROR,
-                        call.body(AlterClusterMirrorRequest.class).mirror(),
-                        MirrorGuards::alter);
+                        AlterClusterMirrorRequest.class,
+                        AlterClusterMirrorRequest::mirror);
             case DELETE_CLUSTER_MIRROR ->
                 Guard.single(
                         DELETE, CLUSTER_MIRROR, DeleteClusterMirrorRequest.class, DeleteClusterMirrorRequest::mirror);
@@ -111,22 +107,6 @@ final class MirrorGuards {
                 CLUSTER_MIRROR,
                 body.start().mirror(),
                 Call::proceed);
-    }
-
-    private static CompletionStage<ApiMessage> alter(Call call) {
-        AlterClusterMirrorRequest body = call.body(AlterClusterMirrorRequest.class);
-        return mayChange(call, body.mirror(), body.changes().keySet())
-                ? call.proceed()
-                : call.fail(Errors.CLUSTER_AUTHORIZATION_FAILED, ACL_SYNC_DENIED);
-    }
-
-    static boolean mayChange(Call call, String mirror, Collection<String> keys) {
-        MirrorSpec spec = call.image().mirrors().get(mirror);
-        boolean syncsAcls = spec == null || !Acl.WILDCARD.equals(spec.configs().get(ACLS_EXCLUDE));
-        boolean affectsAcls = keys.contains(ACLS_EXCLUDE)
-                || keys.contains(MirrorKey.ACLS_INCLUDE.key())
-                || (syncsAcls && keys.contains(MirrorKey.BOOTSTRAP_SERVERS.key()));
-        return !affectsAcls || call.access().checkOnCluster(ALTER);
     }
 
     /**

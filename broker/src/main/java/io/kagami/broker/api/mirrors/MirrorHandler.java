@@ -2,9 +2,12 @@ package io.kagami.broker.api.mirrors;
 
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.config.MirrorAlteration;
+import io.kagami.broker.coordinator.CurrentImage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.MirrorEngine;
@@ -75,7 +78,9 @@ public final class MirrorHandler {
     public Map<Short, Handler> handlers() {
         Map<Short, Handler> handlers = new HashMap<>();
         handlers.put(PrivateApi.CREATE_CLUSTER_MIRROR.key(), changing(PrivateApi.CREATE_CLUSTER_MIRROR, this::create));
-        handlers.put(PrivateApi.ALTER_CLUSTER_MIRROR.key(), changing(PrivateApi.ALTER_CLUSTER_MIRROR, this::alter));
+        handlers.put(PrivateApi.ALTER_CLUSTER_MIRROR.key(), (request, session) -> changing(
+                        PrivateApi.ALTER_CLUSTER_MIRROR, body -> alter(body, session.access()))
+                .handle(request, session));
         handlers.put(PrivateApi.DELETE_CLUSTER_MIRROR.key(), changing(PrivateApi.DELETE_CLUSTER_MIRROR, this::delete));
         handlers.put(
                 PrivateApi.START_MIRROR_TOPICS.key(),
@@ -229,16 +234,17 @@ public final class MirrorHandler {
         });
     }
 
-    private CompletionStage<MirrorResponse> alter(Body body) {
+    /** The change is checked against the stored configuration, so this node must first have applied all earlier changes. */
+    private CompletionStage<MirrorResponse> alter(Body body, Access access) {
         AlterClusterMirrorRequest request = (AlterClusterMirrorRequest) body;
-        return new MirrorAlteration(cluster, admission)
-                .alter(
-                        request.mirror(),
-                        (keys, now, changes) -> {
-                            changes.putAll(request.changes());
-                            return Optional.empty();
-                        },
-                        false)
+        Changes wanted = (keys, now, changes) -> {
+            changes.putAll(request.changes());
+            return Optional.empty();
+        };
+        return new CurrentImage(cluster)
+                .get()
+                .thenCompose(image ->
+                        new MirrorAlteration(cluster, admission).alter(request.mirror(), wanted, false, access))
                 .thenApply(result -> new MirrorResponse(
                         result == null ? 0 : result.errorCode(),
                         result == null ? null : result.message(),
