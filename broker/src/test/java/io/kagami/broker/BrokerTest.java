@@ -1,5 +1,7 @@
 package io.kagami.broker;
 
+import org.apache.kafka.common.message.AlterClientQuotasResponseData;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -204,6 +206,74 @@ class BrokerTest {
             assertThat(data.highWatermark()).isEqualTo(20);
             assertThat(data.abortedTransactions()).isNull();
         }
+    }
+
+    private void limitFetches(double bytesPerSecond) throws IOException {
+        AlterClientQuotasRequestData request = new AlterClientQuotasRequestData()
+                .setEntries(List.of(new AlterClientQuotasRequestData.EntryData()
+                        .setEntity(List.of(new AlterClientQuotasRequestData.EntityData()
+                                .setEntityType("client-id")
+                                .setEntityName("raw")))
+                        .setOps(List.of(new AlterClientQuotasRequestData.OpData()
+                                .setKey("consumer_byte_rate")
+                                .setValue(bytesPerSecond)))));
+        AlterClientQuotasResponseData response =
+                (AlterClientQuotasResponseData) client.call(ApiKeys.ALTER_CLIENT_QUOTAS, 1, request);
+        assertThat(response.entries().get(0).errorCode()).isZero();
+    }
+
+    @Test
+    void onlyOneOfManyConnectionsGetsRecordsThatExceedTheQuota() throws IOException {
+        create(TOPIC, 1);
+        limitFetches(100);
+        List<RawClient> consumers = new ArrayList<>();
+        try {
+            for (int i = 0; i < 20; i++) {
+                consumers.add(new RawClient(broker.addresses().get("PLAINTEXT")));
+                consumers.get(i).send(ApiKeys.FETCH, 12, fetchRequest(TOPIC, 0, 30_000, 1 << 20));
+            }
+            produce(9, TOPIC, batch(Codec.NONE, "x".repeat(90_000)));
+            int served = 0;
+            for (RawClient consumer : consumers) {
+                FetchResponseData response = (FetchResponseData) consumer.receive(ApiKeys.FETCH, 12, 1);
+                assertThat(response.throttleTimeMs()).isPositive();
+                served += values(only(response)).size();
+            }
+            assertThat(served).isOne();
+            assertThat(values(fetch(12, TOPIC, 0, 1 << 20))).isEmpty();
+        } finally {
+            for (RawClient consumer : consumers) {
+                consumer.close();
+            }
+        }
+    }
+
+    @Test
+    void aThrottledFetchLeavesItsSessionAndThePartitionsOrderIntact() throws IOException {
+        create(TOPIC, 2);
+        FetchRequestData full = fetchRequest(TOPIC, 0, 0, 1 << 20).setSessionEpoch(0);
+        FetchPartition first = full.topics().get(0).partitions().get(0);
+        full.topics().get(0).setPartitions(List.of(first, first.duplicate().setPartition(1)));
+        int session = ((FetchResponseData) client.call(ApiKeys.FETCH, 12, full)).sessionId();
+        for (int partition = 0; partition < 2; partition++) {
+            client.call(ApiKeys.PRODUCE, 9, produceRequest(TOPIC, partition, -1, batch(Codec.NONE, "x".repeat(90_000))));
+        }
+        FetchRequestData incremental = new FetchRequestData().setSessionId(session);
+
+        // A new quota starts without debt, so the session continues on other connections without waiting.
+        limitFetches(100);
+        try (RawClient debtor = new RawClient(broker.addresses().get("PLAINTEXT"));
+                RawClient throttled = new RawClient(broker.addresses().get("PLAINTEXT"))) {
+            debtor.call(ApiKeys.FETCH, 12, fetchRequest(TOPIC, 0, 0, 1 << 20));
+            FetchResponseData empty = (FetchResponseData) throttled.call(ApiKeys.FETCH, 12, incremental.setSessionEpoch(1));
+            assertThat(empty.sessionId()).isEqualTo(session);
+            assertThat(empty.responses().get(0).partitions()).allMatch(each -> values(each).isEmpty());
+        }
+        limitFetches(200);
+        FetchResponseData next = (FetchResponseData) client.call(ApiKeys.FETCH, 12, incremental.setSessionEpoch(2));
+        assertThat(next.errorCode()).isZero();
+        assertThat(only(next).partitionIndex()).isZero();
+        assertThat(values(only(next))).hasSize(1);
     }
 
     @Test

@@ -62,6 +62,10 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
     private boolean dispatching;
     private int unflushed;
     private ScheduledFuture<?> throttleTimer;
+    /** Continues the request that waits for its quota; null if none does. */
+    private Runnable deferred;
+
+    private ScheduledFuture<?> deferralTimer;
 
     /** @param handlers called on the event loop, in order; the stage may end anywhere; null in it means no answer */
     public RequestDispatcher(
@@ -71,6 +75,32 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
         this.handlers = handlers;
         this.session = session;
         this.observer = observer;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+        session.onDeferral((resume, ms) -> {
+            deferred = resume;
+            deferralTimer = ctx.executor()
+                    .schedule(
+                            () -> {
+                                resumeDeferred();
+                                dispatch(ctx);
+                                flush(ctx);
+                            },
+                            ms,
+                            TimeUnit.MILLISECONDS);
+        });
+    }
+
+    private void resumeDeferred() {
+        Runnable resume = deferred;
+        if (resume != null) {
+            deferred = null;
+            deferralTimer.cancel(false);
+            deferralTimer = null;
+            resume.run();
+        }
     }
 
     @Override
@@ -114,7 +144,8 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
     }
 
     private boolean room(ChannelHandlerContext ctx) {
-        return outstanding.size() < OUTSTANDING_MAX
+        return deferred == null
+ && outstanding.size() < OUTSTANDING_MAX
                 && outstandingBytes < OUTSTANDING_BYTES_MAX
                 && ctx.channel().isWritable()
                 && !throttled(ctx);
@@ -267,7 +298,7 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof IdleStateEvent) {
-            if (throttleTimer != null) {
+            if (throttleTimer != null || deferred != null) {
                 return;
             }
             // A drain may take longer than the idle time; its own timeout bounds it.
@@ -286,6 +317,8 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
     public void channelInactive(ChannelHandlerContext ctx) {
         // A producer with acks=0 may disconnect while a quota still holds back its last requests.
         dispatching = true;
+        session.close();
+        resumeDeferred();
         while (!closed && !waiting.isEmpty()) {
             Request request = waiting.remove();
             if (request.body() instanceof ProduceRequestData produce && produce.acks() == 0) {
@@ -312,6 +345,7 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
     private void discard() {
         closed = true;
         session.close();
+        resumeDeferred();
         if (throttleTimer != null) {
             throttleTimer.cancel(false);
         }

@@ -1,5 +1,7 @@
 package io.kagami.broker.net;
 
+import java.util.function.ObjIntConsumer;
+import java.util.function.IntPredicate;
 import io.kagami.broker.core.security.Access;
 import java.net.InetSocketAddress;
 import java.util.concurrent.Executor;
@@ -24,6 +26,8 @@ public final class Session {
     private volatile Runnable onRecognized = () -> {};
     private volatile boolean throttled;
     private long throttledUntilNanos;
+    private volatile QuotaAccount quotaAccount;
+    private volatile ObjIntConsumer<Runnable> deferrals;
 
     public Session(InetSocketAddress peer, String listener) {
         this(peer, listener, Runnable::run);
@@ -57,6 +61,9 @@ public final class Session {
     /** Called by the dispatcher when the connection has ended. */
     public void close() {
         closed = true;
+        if (quotaAccount != null) {
+            quotaAccount.close();
+        }
     }
 
     /** ClientSoftwareName of the last ApiVersions request, or empty. */
@@ -114,6 +121,32 @@ public final class Session {
 
     public void restrict(Supplier<Access> current) {
         access = current;
+    }
+
+    /** Null until a quota has applied to a request of this connection. */
+    public QuotaAccount quotaAccount() {
+        return quotaAccount;
+    }
+
+    public void quotaAccount(QuotaAccount account) {
+        quotaAccount = account;
+    }
+
+    /** See {@link QuotaAccount#fetchQuota}. */
+    public IntPredicate fetchQuota() {
+        return quotaAccount == null ? QuotaAccount.UNLIMITED : quotaAccount.fetchQuota();
+    }
+
+    /**
+     * Postpones the request that is being started, and all later ones. The action runs once on the I/O thread: after the delay, or as soon as the
+     * connection has ended.
+     */
+    public void defer(int ms, Runnable resume) {
+        deferrals.accept(resume, ms);
+    }
+
+    void onDeferral(ObjIntConsumer<Runnable> scheduler) {
+        deferrals = scheduler;
     }
 
     /** Holds back the connection's next request for at least this long. */

@@ -1,5 +1,6 @@
 package io.kagami.broker.api.fetch;
 
+import java.util.function.IntPredicate;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.fetch.FetchReader.Found;
 import io.kagami.broker.api.fetch.FetchSessions.Turn;
@@ -166,6 +167,7 @@ public final class FetchHandler implements Handler {
         /** Null for a consumer. */
         private final FollowerReader follower;
 
+        private final IntPredicate quota;
         private final boolean committed;
         private final int limit;
         private final int bytesMin;
@@ -178,6 +180,7 @@ public final class FetchHandler implements Handler {
             this.version = version;
             this.turn = turn;
             this.session = session;
+            this.quota = session.fetchQuota();
             this.committed = body.isolationLevel() == READ_COMMITTED;
             this.limit = Math.max(0, Math.min(body.maxBytes(), bytesMax));
             this.bytesMin = Math.min(body.minBytes(), limit);
@@ -202,6 +205,9 @@ public final class FetchHandler implements Handler {
             long leftMs = deadlineMs - clock.millis();
             boolean over = leftMs <= 0 || session.closed() || stopping.get();
             if (enough || over || bytes >= bytesMin || anyMore(found)) {
+                if (bytes > 0 && !quota.test((int) bytes)) {
+                    found.forEach(each -> withholdRecords(each.data()));
+                }
                 finish(found);
                 return;
             }
@@ -295,6 +301,15 @@ public final class FetchHandler implements Handler {
             } catch (RuntimeException | Error e) {
                 answer.completeExceptionally(e);
             }
+        }
+    }
+
+    /** This precedes the update of the fetch session, so the partition keeps its place in the session's order. */
+    private static void withholdRecords(PartitionData data) {
+        release(data);
+        data.setRecords(FetchReader.empty());
+        if (data.abortedTransactions() != null) {
+            data.setAbortedTransactions(List.of());
         }
     }
 

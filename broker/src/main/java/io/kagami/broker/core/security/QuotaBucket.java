@@ -12,8 +12,14 @@ public record QuotaBucket(double seconds, long atNanos) {
         return new QuotaBucket(BURST_SECONDS, nowNanos);
     }
 
+    /** A negative amount is a refund. */
     public QuotaBucket charge(long amount, double perSecond, long nowNanos) {
-        return new QuotaBucket(balance(nowNanos) - amount / perSecond, nowNanos);
+        return new QuotaBucket(Math.min(BURST_SECONDS, balance(nowNanos) - amount / perSecond), nowNanos);
+    }
+
+    /** Charges the amount at {@code atNanos}, except for what would add more than one second of debt. */
+    public QuotaBucket chargeAtMostOneSecondOfDebt(long amount, double perSecond) {
+        return new QuotaBucket(Math.max(seconds - amount / perSecond, Math.min(seconds, 0) - 1), atNanos);
     }
 
     /** The time until the debt is repaid. */
