@@ -114,18 +114,17 @@ final class ListenerReader {
             }
             checkPeerMechanism(security, ListenerKey.CONTROLLER_MECHANISM);
         }
-        boolean unprotected = !security.isSecured()
-                || (!security.authenticates()
-                        && text.apply(BrokerKey.AUTHORIZER).isEmpty());
-        if (unprotected && !loopback(listener.address().host())) {
+        // An authorizer is no substitute: nodes without certificates are User:ANONYMOUS, like everyone else.
+        if (!security.authenticates() && !loopback(listener.address().host())) {
             String exposure = "controller listener " + listener
                     + (security.isSecured() ? " requires no client certificate" : " is plaintext")
                     + ", so anyone who can reach it may pose as a node of the cluster";
             if (!Boolean.parseBoolean(text.apply(BrokerKey.ALLOW_PLAINTEXT))) {
                 throw fault.apply(
                         BrokerKey.LISTENERS,
-                        exposure
-                                + ". Use SASL_SSL or SSL with ssl.client.auth=required, or set allow.plaintext=true to accept that");
+                        exposure + ". Use SASL_SSL, or SSL with "
+                                + new ListenerKey.Name(listener.name(), null, ServerTls.CLIENT_AUTH)
+                                + "=required and the nodes' certificate names in super.users, or set allow.plaintext=true to accept that");
             }
             warnings.accept(exposure);
         }

@@ -15,6 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ClusterConfigTest {
     private static final String NODE =
             "controller.listener.names=CONTROLLER; listeners=PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093";
+    private static final String AUTHORIZER =
+            "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
     private static final String THREE = "controller.quorum.voters=1@127.0.0.1:9093,2@127.0.0.2:9093,3@[::1]:9094";
 
     /** Each argument holds lines separated by semicolons; a later line overrides an earlier one. */
@@ -118,6 +120,10 @@ class ClusterConfigTest {
             value = {
                 "listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://:2; advertised.listeners=CONTROLLER://n1:2 | allow.plaintext=true",
                 "listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://192.0.2.1:2; listener.security.protocol.map=CONTROLLER:SSL | requires no client certificate",
+                "listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://192.0.2.1:2; listener.security.protocol.map=CONTROLLER:SSL; "
+                        + AUTHORIZER + " | listener.name.controller.ssl.client.auth=required",
+                "listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://192.0.2.1:2; listener.security.protocol.map=CONTROLLER:SSL; "
+                        + AUTHORIZER + "; ssl.client.auth=requested | allow.plaintext=true",
                 "listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://:2 | set advertised.listeners",
                 "listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.1:1 | two listeners use",
                 "listeners=SSL://127.0.0.1:1,CONTROLLER://127.0.0.1:2 | no known security protocol",
@@ -161,6 +167,17 @@ class ClusterConfigTest {
         assertThatThrownBy(() -> parse(NODE, THREE, settings))
                 .isInstanceOf(ConfigFault.class)
                 .hasMessageContaining(reason);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"allow.plaintext=true", "ssl.client.auth=required", "listener.name.controller.ssl.client.auth=required"})
+    void anSslControllerListenerOpensWithClientCertificatesOrConsent(String remedy) {
+        BrokerConfig config = parse(
+                NODE,
+                "listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://192.0.2.1:2; listener.security.protocol.map=CONTROLLER:SSL",
+                AUTHORIZER,
+                remedy);
+        assertThat(config.cluster().controllerAddress()).isEqualTo("192.0.2.1:2");
     }
 
     @Test
