@@ -32,6 +32,17 @@ is_service_link() {
   esac
 }
 
+# Whether a variable or an override gives a key another value than the image's file does. Arguments: KEY VARIABLE WORD...
+replaces_default() {
+  local key=$1 value=${!2:-} word
+  shift 2
+  for word in "$@"; do
+    word=${word#--override=}
+    if [[ $word =~ ^[[:space:]]*"$key"[[:space:]]*=(.*)$ ]]; then value=${BASH_REMATCH[1]}; fi
+  done
+  [ -n "$value" ] && [ "$value" != "$(sed -n "s/^$key=//p" "$root/etc/kagami/kagami.properties")" ]
+}
+
 # ---- the file ------------------------------------------------------------------------------------------------------
 
 file_given=
@@ -52,6 +63,11 @@ if [ -z "$file_given" ]; then
     file=$root/etc/kagami/kagami.properties
     # The default advertised listeners belong to the default listeners.
     if [ -n "${KAFKA_LISTENERS:-}" ]; then export KAFKA_ADVERTISED_LISTENERS=${KAFKA_ADVERTISED_LISTENERS:-}; fi
+    # So does allow.plaintext=true. KAFKA_ALLOW_PLAINTEXT follows this override, and therefore wins.
+    if replaces_default listeners KAFKA_LISTENERS "$@" ||
+      replaces_default listener.security.protocol.map KAFKA_LISTENER_SECURITY_PROTOCOL_MAP "$@"; then
+      set_config allow.plaintext false
+    fi
   fi
   set -- --config "$file" "$@"
 fi

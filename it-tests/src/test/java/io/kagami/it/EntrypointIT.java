@@ -69,6 +69,33 @@ class EntrypointIT {
         assertThat(launched(Map.of(name, value), "server")).doesNotContain("--override");
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "KAFKA_NUM_PARTITIONS | 3 | true",
+                "KAFKA_ADVERTISED_LISTENERS | HOST://a:9092,NETWORK://b:19092 | true",
+                "KAFKA_ADVERTISED_LISTENERS | PLAINTEXT://a:9092 | false",
+                "KAFKA_LISTENERS | SSL://:9093,PLAINTEXT://:9092 | false",
+                "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP | HOST:SSL,NETWORK:PLAINTEXT | false"
+            })
+    void plaintextIsAllowedForTheDefaultListenersOnly(String name, String value, boolean allowed) throws IOException {
+        assertThat(launched(Map.of(name, value), "server").contains("allow.plaintext=false"))
+                .isEqualTo(!allowed);
+    }
+
+    @Test
+    void otherListenersAllowPlaintextOnRequest() throws IOException {
+        String listeners = "PLAINTEXT://:9092";
+        assertThat(launched(Map.of(), "server", "--override", "listeners=" + listeners))
+                .contains("allow.plaintext=false");
+        assertThat(launched(Map.of("KAFKA_LISTENERS", listeners, "KAFKA_ALLOW_PLAINTEXT", "true"), "server"))
+                .filteredOn(word -> word.startsWith("allow.plaintext="))
+                .endsWith("allow.plaintext=${env:KAFKA_ALLOW_PLAINTEXT}");
+        assertThat(launched(Map.of("KAFKA_LISTENERS", listeners), "server", "--config", "own"))
+                .doesNotContain("allow.plaintext=false");
+    }
+
     @Test
     void theFileIsTheGivenOneOrTheMountedOneOrTheDefault() throws IOException {
         assertThat(launched(Map.of(), "server", "--override", "a=b"))
