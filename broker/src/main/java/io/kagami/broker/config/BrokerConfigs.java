@@ -196,6 +196,7 @@ public final class BrokerConfigs {
             Map<String, String> now = cluster.image().brokerConfigs().getOrDefault(name, Map.of());
             refusal = wanted.collect(new BrokerKeys(settings, now), now, changes)
                     .or(() -> clusterWideOnly(name, changes))
+                    .or(() -> newValueProblem(now, changes))
                     .or(() -> problem(name, ConfigEdits.after(now, changes)))
                     .orElse(null);
         }
@@ -220,6 +221,15 @@ public final class BrokerConfigs {
                                 Errors.INVALID_CONFIG.code(),
                                 key
                                         + " cannot be set for one broker of a cluster. Set it for all brokers with --entity-default, or for a topic."));
+    }
+
+    private Optional<Refusal> newValueProblem(Map<String, String> now, Map<String, String> changes) {
+        return changes.keySet().stream()
+                .filter(key -> changes.get(key) != null && !changes.get(key).equals(now.get(key)))
+                .sorted()
+                .flatMap(key -> context.changes().newValueProblem(key).stream())
+                .findFirst()
+                .map(problem -> new Refusal(Errors.INVALID_REQUEST.code(), problem));
     }
 
     private boolean canChange(String key) {

@@ -130,6 +130,11 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
         }
     }
 
+    @Override
+    public Optional<String> newValueProblem(String key) {
+        return file.security().listenerPrefixRefusal(key);
+    }
+
     /** @param row null for a key that is not in the table: as with Kafka it may be set, and nothing comes of it */
     private static String problem(BrokerKey row, String key, String value) {
         Optional<String> topicKey = TopicConfigs.ofBrokerKey(key);

@@ -25,4 +25,9 @@ public interface DynamicConfigValidator {
      * @param together what would then be changed of this broker, by either
      */
     Optional<String> problem(Map<String, String> wanted, Map<String, String> together);
+
+    /** Why this key may not get a new value. A value that an earlier release has stored for it stays, and blocks no other change. */
+    default Optional<String> newValueProblem(String key) {
+        return Optional.empty();
+    }
 }

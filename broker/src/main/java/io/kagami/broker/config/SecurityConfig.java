@@ -105,6 +105,25 @@ public record SecurityConfig(
         return Optional.empty();
     }
 
+    /** Why a dynamic config with a listener prefix is refused, unless {@link #dynamicRefusal} judges it: no listener would apply it. */
+    Optional<String> listenerPrefixRefusal(String key) {
+        ListenerKey.Name name = ListenerKey.Name.parse(key);
+        if (name.listener() == null) {
+            return Optional.empty();
+        }
+        if (!name.isTlsOrSasl()) {
+            return Optional.of(ConfigText.key(key)
+                    + " is not supported, because only TLS and SASL settings can differ between listeners. Set "
+                    + ConfigText.key(name.key()) + " without the prefix, for all listeners");
+        }
+        return Stream.concat(listeners.stream(), controller.stream())
+                        .anyMatch(listener -> listener.isSecured() && listener.name().equalsIgnoreCase(name.listener()))
+                ? Optional.empty()
+                : Optional.of(ConfigText.key(key)
+                        + " would have no effect, because this broker has no TLS or SASL listener of that name."
+                        + " Correct the name, or secure the listener in the server file and restart");
+    }
+
     /**
      * Why a dynamic broker config is refused: it would be stored without securing the listener.
      * Setting a store to its current path, which makes Kafka reload it, is accepted.

@@ -86,6 +86,16 @@ class DynamicBrokerConfigTest {
     }
 
     @Test
+    void aStoredLimitForOneListenerBlocksNoOtherChange() {
+        String key = "listener.name.plaintext.max.connections";
+        Map<String, String> stored = Map.of(key, "5", RETENTION, "8");
+        change("1", stored);
+        assertThat(retention()).isEqualTo("8");
+        assertThat(live.problem(stored, stored)).isEmpty();
+        assertThat(live.newValueProblem(key)).isPresent();
+    }
+
+    @Test
     void whatTheFileAloneSaysIsNotChanged() {
         change("1", Map.of("num.partitions", "9", "nonsense", "9"));
         assertThat(live.now().numPartitions()).isEqualTo(1);
