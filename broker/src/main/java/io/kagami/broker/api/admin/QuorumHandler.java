@@ -1,5 +1,7 @@
 package io.kagami.broker.api.admin;
 
+import io.kagami.protocol.Printable;
+import org.apache.kafka.common.acl.AclOperation;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.HostPort;
 import io.kagami.broker.api.MetadataErrors;
@@ -74,14 +76,20 @@ public final class QuorumHandler {
                 ApiKeys.REMOVE_RAFT_VOTER.id, this::removeVoter);
     }
 
-    /** Wraps the handlers for the controller listener, where DescribeCluster lists the voters (KIP-919). */
+    /** Wraps the handlers for the controller listener, where DescribeCluster lists the voters (KIP-919) and needs ALTER on the cluster. */
     public Handler onControllerListener(Handler others) {
         return (request, session) -> request.body() instanceof DescribeClusterRequestData body
-                ? CompletableFuture.completedFuture(describeControllers(body))
+                ? CompletableFuture.completedFuture(describeControllers(body, session))
                 : others.handle(request, session);
     }
 
-    private ApiMessage describeControllers(DescribeClusterRequestData body) {
+    private ApiMessage describeControllers(DescribeClusterRequestData body, Session session) {
+        if (!session.access().checkOnCluster(AclOperation.ALTER)) {
+            return new DescribeClusterResponseData()
+                    .setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code())
+                    .setErrorMessage(Printable.of(session.principal())
+                            + " needs ALTER on the cluster to describe it on a controller listener. Grant that right, or use a broker's listener.");
+        }
         if (body.endpointType() != QuorumDescription.CONTROLLER_ENDPOINTS) {
             return new DescribeClusterResponseData()
                     .setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
