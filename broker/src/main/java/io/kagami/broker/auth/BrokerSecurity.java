@@ -15,6 +15,7 @@ import io.kagami.broker.net.Session;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.security.CertificateExpiry;
 import io.kagami.protocol.security.ScramCredentials;
+import io.kagami.protocol.security.ServerTls;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Files;
@@ -92,6 +93,11 @@ public final class BrokerSecurity implements AutoCloseable {
         Map<String, CertificateExpiry> all = new HashMap<>();
         listeners.forEach((name, listener) -> listener.certificateExpiry().ifPresent(expiry -> all.put(name, expiry)));
         return all;
+    }
+
+    /** Empty unless the listener is open and uses TLS. Any thread. */
+    public Optional<ServerTls> tls(String listener) {
+        return Optional.ofNullable(listeners.get(listener)).flatMap(SecuredListener::tls);
     }
 
     public Optional<Authorizer> authorizer() {

@@ -62,8 +62,12 @@ final class SecuredListener implements ConnectionSecurity, AutoCloseable {
         return Optional.ofNullable(mechanisms.get(name));
     }
 
+    Optional<ServerTls> tls() {
+        return Optional.ofNullable(tls);
+    }
+
     Optional<CertificateExpiry> certificateExpiry() {
-        return Optional.ofNullable(tls).map(ServerTls::certificateExpiry);
+        return tls().map(ServerTls::certificateExpiry);
     }
 
     private void reload() {

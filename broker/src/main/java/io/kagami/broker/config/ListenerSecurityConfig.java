@@ -2,7 +2,6 @@ package io.kagami.broker.config;
 
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityKeys;
-import io.kagami.protocol.security.SecurityPolicy;
 import io.kagami.protocol.security.ServerTls;
 import java.util.HashMap;
 import java.util.List;
@@ -10,6 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
@@ -58,9 +58,10 @@ public final class ListenerSecurityConfig {
     }
 
     /** As in Kafka, a node is a client of its peers with the listener's own key store, trust store and JAAS entry. Loaded on first use. */
-    ClientSecurity peerLogin(String mechanismKey) {
+    ClientSecurity peerLogin(String mechanismKey, Function<String, Optional<ServerTls>> openListeners) {
         return isSecured()
-                ? ClientSecurity.deferred(() -> clientConfigs(peerMechanism(mechanismKey)), SecurityPolicy.local())
+                ? ClientSecurity.ofListener(
+                        () -> clientConfigs(peerMechanism(mechanismKey)), () -> openListeners.apply(name))
                 : ClientSecurity.PLAINTEXT;
     }
 

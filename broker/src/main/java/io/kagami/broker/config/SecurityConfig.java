@@ -5,6 +5,7 @@ import io.kagami.broker.core.security.Authorizer;
 import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityKeys;
+import io.kagami.protocol.security.ServerTls;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -58,18 +59,18 @@ public record SecurityConfig(
     }
 
     /** How this node logs in to the controller listeners of its peers. */
-    ClientSecurity controllerLogin() {
+    ClientSecurity controllerLogin(Function<String, Optional<ServerTls>> openListeners) {
         return controller
-                .map(listener -> listener.peerLogin(ListenerKey.CONTROLLER_MECHANISM))
+                .map(listener -> listener.peerLogin(ListenerKey.CONTROLLER_MECHANISM, openListeners))
                 .orElse(ClientSecurity.PLAINTEXT);
     }
 
     /** How this broker logs in to the named listener of its peers. */
-    ClientSecurity interBrokerLogin(String name) {
+    ClientSecurity interBrokerLogin(String name, Function<String, Optional<ServerTls>> openListeners) {
         return listeners.stream()
                 .filter(listener -> listener.name().equals(name))
                 .findFirst()
-                .map(listener -> listener.peerLogin(ListenerKey.INTER_BROKER_MECHANISM))
+                .map(listener -> listener.peerLogin(ListenerKey.INTER_BROKER_MECHANISM, openListeners))
                 .orElse(ClientSecurity.PLAINTEXT);
     }
 
@@ -117,7 +118,8 @@ public record SecurityConfig(
                     + ConfigText.key(name.key()) + " without the prefix, for all listeners");
         }
         return Stream.concat(listeners.stream(), controller.stream())
-                        .anyMatch(listener -> listener.isSecured() && listener.name().equalsIgnoreCase(name.listener()))
+                        .anyMatch(listener ->
+                                listener.isSecured() && listener.name().equalsIgnoreCase(name.listener()))
                 ? Optional.empty()
                 : Optional.of(ConfigText.key(key)
                         + " would have no effect, because this broker has no TLS or SASL listener of that name."

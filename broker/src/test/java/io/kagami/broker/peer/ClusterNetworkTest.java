@@ -1,6 +1,8 @@
 package io.kagami.broker.peer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -17,6 +19,7 @@ import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.HostPort;
 import io.kagami.protocol.client.NettyConnection;
 import io.kagami.protocol.security.ScramCredentials;
+import io.kagami.protocol.security.SecurityFault;
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
@@ -66,13 +69,19 @@ class ClusterNetworkTest {
     /** One self-signed certificate is the key and the trust of all nodes. */
     @BeforeAll
     static void createKeyStore() throws IOException, InterruptedException {
+        keyStore("node.p12", "-validity 90");
+    }
+
+    private static Path keyStore(String name, String validity) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
                 "-keystore",
-                dir.resolve("node.p12").toString()));
+                dir.resolve(name).toString()));
+        command.addAll(List.of(validity.split(" ")));
         command.addAll(
                 List.of("-genkeypair -keyalg EC -storepass secret -dname CN=node -ext san=ip:127.0.0.1".split(" ")));
         assertThat(new ProcessBuilder(command).start().waitFor()).isZero();
+        return dir.resolve(name);
     }
 
     @AfterEach
@@ -167,6 +176,37 @@ class ClusterNetworkTest {
                 .isEqualTo(texts.stream()
                         .map(text -> new TestNode.Served(describe(text), principal, true))
                         .toList());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SSL,keystore,damaged", "SSL,truststore,damaged", "SSL,keystore,expired", "SASL_SSL,keystore,deleted"})
+    void peersUseTheStoresThatTheListenersLastAccepted(String protocol, String store, String fault) throws Exception {
+        Path own = Files.copy(dir.resolve("node.p12"), dir.resolve(protocol + store + fault));
+        TestNode sender = node(1, secured(protocol), "ssl." + store + ".location=" + own);
+        TestNode receiver = node(2, secured(protocol));
+        switch (fault) {
+            case "damaged" -> Files.writeString(own, "damaged");
+            case "expired" -> Files.move(keyStore("expired.p12", "-startdate -3d -validity 1"), own, REPLACE_EXISTING);
+            default -> Files.delete(own);
+        }
+        assertThatThrownBy(sender::reloadStores).isInstanceOf(SecurityFault.class);
+        sendUntilDelivered(sender, receiver);
+        sender.register(2, receiver.brokerPort);
+        request(sender, 2, "g").join();
+        assertThat(receiver.served).singleElement().matches(TestNode.Served::broker);
+    }
+
+    @Test
+    void peersUseARenewedStore() throws Exception {
+        Path renewed = keyStore("renewed.p12", "-validity 2");
+        Path own = Files.copy(dir.resolve("node.p12"), dir.resolve("own.p12"));
+        String stores = "ssl.keystore.location=%1$s\nssl.truststore.location=%1$s";
+        TestNode sender = node(1, secured("SSL"), stores.formatted(own));
+        TestNode receiver = node(2, secured("SSL"), stores.formatted(renewed));
+        problemOfSending(sender, receiver.address());
+        Files.move(Files.copy(renewed, dir.resolve("staged.p12")), own, ATOMIC_MOVE);
+        sendUntilDelivered(sender, receiver);
+        assertThat(receiver.received).contains("again");
     }
 
     @Test

@@ -70,7 +70,10 @@ final class TestNode implements AutoCloseable {
         security = new BrokerSecurity(config, () -> state.security(), InstantSource.system(), meters);
         try {
             network = ClusterNetwork.start(
-                    PeerConfig.of(config), security::openController, clusterId::get, () -> state.brokers());
+                    PeerConfig.of(config, security::tls),
+                    security::openController,
+                    clusterId::get,
+                    () -> state.brokers());
         } catch (IOException | RuntimeException e) {
             security.close();
             throw e;
@@ -119,6 +122,12 @@ final class TestNode implements AutoCloseable {
 
     synchronized void apply(ClusterRecord record) {
         state = state.apply(state.index() + 1, record).state();
+    }
+
+    /** Reloads the stores of both listeners now, as their timers would. */
+    void reloadStores() {
+        security.tls("BROKER").orElseThrow().reload();
+        security.tls("CONTROLLER").orElseThrow().reload();
     }
 
     String address() {

@@ -13,7 +13,7 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /** The security protocol and credentials of one client. Thread-safe. */
 public final class ClientSecurity {
-    public static final ClientSecurity PLAINTEXT = new ClientSecurity(null, null);
+    public static final ClientSecurity PLAINTEXT = new ClientSecurity(null, null, Optional::empty);
 
     static final Executor BLOCKING = Transports.blocking("sasl");
 
@@ -22,9 +22,12 @@ public final class ClientSecurity {
 
     private final Supplier<Map<String, String>> configs;
     private final SecurityPolicy policy;
+    private final Supplier<Optional<ServerTls>> listener;
     private volatile Loaded loaded;
 
-    private ClientSecurity(Supplier<Map<String, String>> configs, SecurityPolicy policy) {
+    private ClientSecurity(
+            Supplier<Map<String, String>> configs, SecurityPolicy policy, Supplier<Optional<ServerTls>> listener) {
+        this.listener = listener;
         this.configs = configs;
         this.policy = policy;
     }
@@ -46,7 +49,16 @@ public final class ClientSecurity {
 
     /** Loads the configuration for the first connection. If that throws a {@link SecurityFault}, the connection fails and the next one tries again. */
     public static ClientSecurity deferred(Supplier<Map<String, String>> configs, SecurityPolicy policy) {
-        return new ClientSecurity(configs, policy);
+        return new ClientSecurity(configs, policy, Optional::empty);
+    }
+
+    /**
+     * As {@link #deferred}, for a node that connects to its peers with the stores of its own listener. It uses the stores that the listener has
+     * last accepted, and reads the files only if that listener is not open.
+     */
+    public static ClientSecurity ofListener(
+            Supplier<Map<String, String>> configs, Supplier<Optional<ServerTls>> listener) {
+        return new ClientSecurity(configs, SecurityPolicy.local(), listener);
     }
 
     /** @throws SecurityFault if {@code security.protocol} is not a protocol */
@@ -78,7 +90,9 @@ public final class ClientSecurity {
             SecuritySettings settings = new SecuritySettings(configs.get(), policy);
             loaded = new Loaded(
                     settings,
-                    settings.tls() ? new TlsContext(settings) : null,
+                    settings.tls()
+                            ? new TlsContext(settings, null, listener.get().orElse(null))
+                            : null,
                     settings.sasl() ? new SaslLogin(settings, InstantSource.system()) : null);
         }
         return loaded;

@@ -5,6 +5,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.security.GeneralSecurityException;
@@ -13,11 +14,12 @@ import java.security.UnrecoverableKeyException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -35,10 +37,20 @@ final class KeyMaterial {
     private static final String INLINE_KEY = SslConfigs.SSL_KEYSTORE_KEY_CONFIG;
     private static final String INLINE_CHAIN = SslConfigs.SSL_KEYSTORE_CERTIFICATE_CHAIN_CONFIG;
 
+    /** The contents of store files, by the key that names each. */
+    record Stores(Map<String, ByteBuffer> files) {}
+
     private final SecuritySettings settings;
+    private final Stores stores;
 
     KeyMaterial(SecuritySettings settings) {
+        this(settings, new Stores(Map.of()));
+    }
+
+    /** @param stores used in place of the files */
+    KeyMaterial(SecuritySettings settings, Stores stores) {
         this.settings = settings;
+        this.stores = stores;
         requireOne(TRUST_STORE, INLINE_TRUST);
         requireOne(KEY_STORE, INLINE_KEY);
         if (settings.has(INLINE_KEY) != settings.has(INLINE_CHAIN)) {
@@ -57,15 +69,15 @@ final class KeyMaterial {
         }
     }
 
-    /** A value that changes when a store file is replaced or rewritten. */
-    String version() {
-        StringBuilder version = new StringBuilder();
+    /** Reads the store files once, so that what is checked is what is used. */
+    Stores readStores() {
+        Map<String, ByteBuffer> files = new HashMap<>();
         for (String key : SecurityKeys.STORE_LOCATIONS) {
             if (settings.has(key) && !settings.text(key).startsWith(SecurityKeys.EMBEDDED)) {
-                version.append(Arrays.hashCode(read(key))).append(' ');
+                files.put(key, ByteBuffer.wrap(read(key)));
             }
         }
-        return version.toString();
+        return new Stores(Map.copyOf(files));
     }
 
     /** Adds and returns the trusted certificates. Without any, the JVM's trust store applies. */
@@ -196,6 +208,9 @@ final class KeyMaterial {
     }
 
     private byte[] read(String key) {
+        if (stores.files().containsKey(key)) {
+            return stores.files().get(key).array();
+        }
         String value = settings.text(key);
         if (!SecurityKeys.STORE_LOCATIONS.contains(key)) {
             return value.getBytes(StandardCharsets.UTF_8);

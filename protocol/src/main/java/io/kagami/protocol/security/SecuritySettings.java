@@ -57,6 +57,11 @@ final class SecuritySettings {
             throw new SecurityFault(String.join("; ", problems));
         }
         jaas = values.get(SaslConfigs.SASL_JAAS_CONFIG) instanceof Password text ? new JaasEntry(text) : null;
+        given.forEach((key, value) -> {
+            if (SecurityKeys.STORE_LOCATIONS.contains(key) && !value.startsWith(SecurityKeys.EMBEDDED)) {
+                policy.file(key, value);
+            }
+        });
         checkResources();
     }
 
@@ -99,11 +104,10 @@ final class SecuritySettings {
         return value;
     }
 
-    /** Checks all files, URLs and JAAS options. It runs again before each login, since links can change. */
+    /** Checks the files, URLs and JAAS options of a login. It runs again before each one, since links can change. A store is checked again when it is read. */
     void checkResources() {
         given.forEach((key, value) -> {
-            if (isFile(key)
-                    || (SecurityKeys.STORE_LOCATIONS.contains(key) && !value.startsWith(SecurityKeys.EMBEDDED))) {
+            if (isFile(key)) {
                 policy.file(key, value);
             } else if (isUrl(key)) {
                 checkUrl(key, value);

@@ -35,6 +35,7 @@ public final class ServerTls {
     private final SslPrincipalMapper mapper;
     private volatile SslContext context;
     private volatile CertificateExpiry expiry;
+    private volatile KeyMaterial.Stores accepted;
 
     /**
      * Loads and tests the stores.
@@ -67,7 +68,7 @@ public final class ServerTls {
             throw new SecurityFault(
                     MAPPING_RULES + " must list DEFAULT or RULE:pattern/replacement/[LU]: " + e.getMessage());
         }
-        contexts = new TlsContext(settings, clientAuth);
+        contexts = new TlsContext(settings, clientAuth, null);
         reload();
     }
 
@@ -76,7 +77,7 @@ public final class ServerTls {
      *
      * @throws SecurityFault if they are unusable; the previous context then stays in use
      */
-    public boolean reload() {
+    public synchronized boolean reload() {
         SslContext latest = contexts.current();
         if (latest.equals(context)) {
             return false;
@@ -87,7 +88,13 @@ public final class ServerTls {
         }
         context = latest;
         expiry = contexts.expiry();
+        accepted = contexts.stores();
         return true;
+    }
+
+    /** The stores in use, which a rejected reload does not change. */
+    KeyMaterial.Stores acceptedStores() {
+        return accepted;
     }
 
     /** The expiry of the certificates in use, which a rejected reload does not change. */

@@ -16,6 +16,7 @@ import java.security.Security;
 import java.security.cert.Certificate;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLException;
@@ -38,23 +39,22 @@ final class TlsContext {
             "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
 
     private final SecuritySettings settings;
-    private final KeyMaterial material;
+    private final Supplier<KeyMaterial.Stores> source;
     /** Null on the client side. */
     private final ClientAuth clientAuth;
 
     private SslContext context;
-    private String version;
+    private KeyMaterial.Stores stores;
+    private boolean builtWithoutBoringSsl;
     private volatile CertificateExpiry expiry = CertificateExpiry.NONE;
     private volatile boolean boringSslRejected;
 
-    TlsContext(SecuritySettings settings) {
-        this(settings, null);
-    }
-
-    TlsContext(SecuritySettings settings, ClientAuth clientAuth) {
+    /** @param listener the listener whose accepted stores are used; null to read the files */
+    TlsContext(SecuritySettings settings, ClientAuth clientAuth, ServerTls listener) {
         this.clientAuth = clientAuth;
         this.settings = settings;
-        this.material = new KeyMaterial(settings);
+        KeyMaterial material = new KeyMaterial(settings);
+        this.source = listener == null ? material::readStores : listener::acceptedStores;
         Object factory = settings.values().get(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG);
         if (factory != null && factory != DefaultSslEngineFactory.class) {
             throw new SecurityFault(
@@ -64,12 +64,19 @@ final class TlsContext {
 
     /** May read files. */
     synchronized SslContext current() {
-        String now = material.version() + boringSslRejected;
-        if (!now.equals(version)) {
-            context = build();
-            version = now;
+        KeyMaterial.Stores latest = source.get();
+        boolean withoutBoringSsl = boringSslRejected;
+        if (!latest.equals(stores) || withoutBoringSsl != builtWithoutBoringSsl) {
+            context = build(new KeyMaterial(settings, latest));
+            stores = latest;
+            builtWithoutBoringSsl = withoutBoringSsl;
         }
         return context;
+    }
+
+    /** The stores of the context that {@link #current} returned last. */
+    synchronized KeyMaterial.Stores stores() {
+        return stores;
     }
 
     /** Applies to the context that {@link #current} returned last. */
@@ -84,7 +91,7 @@ final class TlsContext {
         }
     }
 
-    private SslContext build() {
+    private SslContext build(KeyMaterial material) {
         List<String> ciphers = settings.list(SslConfigs.SSL_CIPHER_SUITES_CONFIG);
         Provider provider = provider();
         SslContextBuilder builder = clientAuth == null ? SslContextBuilder.forClient() : serverBuilder();
