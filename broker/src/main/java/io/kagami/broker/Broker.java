@@ -13,6 +13,7 @@ import io.kagami.broker.api.coordinators.GroupApis;
 import io.kagami.broker.api.fetch.FetchHandler;
 import io.kagami.broker.api.fetch.OffsetsHandler;
 import io.kagami.broker.api.guard.GuardedApis;
+import io.kagami.broker.api.guard.InterBrokerApis;
 import io.kagami.broker.api.mirrors.HungDiskHandler;
 import io.kagami.broker.api.produce.ProduceHandler;
 import io.kagami.broker.api.security.MirrorAudit;
@@ -273,7 +274,10 @@ public final class Broker implements AutoCloseable {
                 controller == null ? "" : controller.name(),
                 bound::advertised,
                 clock);
-        Handler audited = new MirrorAudit(Apis.of(families(logs, moves, clocks, quorum))::apply, security.audit());
+        Handler routed = new InterBrokerApis(
+                Apis.of(families(logs, moves, clocks, quorum))::apply,
+                config.cluster().interBrokerListener());
+        Handler audited = new MirrorAudit(routed, security.audit());
         disks.connect(runningMirrors.calls());
         Handler authorized = security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image) : audited;
         apis.set(new ClientQuotas(authorized, () -> cluster.image().security(), registry));
@@ -360,7 +364,7 @@ public final class Broker implements AutoCloseable {
         network = begun(
                 "cluster network",
                 ClusterNetwork.start(
-                        PeerConfig.of(config),
+                        PeerConfig.of(config, security::tls),
                         security::openController,
                         () -> clusterId == null ? config.clusterId() : clusterId,
                         () -> cluster == null ? Brokers.NONE : cluster.image().brokers()));

@@ -1,7 +1,5 @@
 package io.kagami.broker;
 
-import org.apache.kafka.common.message.AlterClientQuotasResponseData;
-import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,6 +22,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
+import org.apache.kafka.common.message.AlterClientQuotasResponseData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
@@ -256,7 +256,8 @@ class BrokerTest {
         full.topics().get(0).setPartitions(List.of(first, first.duplicate().setPartition(1)));
         int session = ((FetchResponseData) client.call(ApiKeys.FETCH, 12, full)).sessionId();
         for (int partition = 0; partition < 2; partition++) {
-            client.call(ApiKeys.PRODUCE, 9, produceRequest(TOPIC, partition, -1, batch(Codec.NONE, "x".repeat(90_000))));
+            client.call(
+                    ApiKeys.PRODUCE, 9, produceRequest(TOPIC, partition, -1, batch(Codec.NONE, "x".repeat(90_000))));
         }
         FetchRequestData incremental = new FetchRequestData().setSessionId(session);
 
@@ -265,9 +266,11 @@ class BrokerTest {
         try (RawClient debtor = new RawClient(broker.addresses().get("PLAINTEXT"));
                 RawClient throttled = new RawClient(broker.addresses().get("PLAINTEXT"))) {
             debtor.call(ApiKeys.FETCH, 12, fetchRequest(TOPIC, 0, 0, 1 << 20));
-            FetchResponseData empty = (FetchResponseData) throttled.call(ApiKeys.FETCH, 12, incremental.setSessionEpoch(1));
+            FetchResponseData empty =
+                    (FetchResponseData) throttled.call(ApiKeys.FETCH, 12, incremental.setSessionEpoch(1));
             assertThat(empty.sessionId()).isEqualTo(session);
-            assertThat(empty.responses().get(0).partitions()).allMatch(each -> values(each).isEmpty());
+            assertThat(empty.responses().get(0).partitions())
+                    .allMatch(each -> values(each).isEmpty());
         }
         limitFetches(200);
         FetchResponseData next = (FetchResponseData) client.call(ApiKeys.FETCH, 12, incremental.setSessionEpoch(2));

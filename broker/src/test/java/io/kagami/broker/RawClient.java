@@ -29,15 +29,19 @@ final class RawClient implements AutoCloseable {
     }
 
     int send(ApiKeys api, int version, ApiMessage body) throws IOException {
+        return send(api.id, version, body);
+    }
+
+    private int send(short apiKey, int version, ApiMessage body) throws IOException {
         RequestHeaderData header = new RequestHeaderData()
-                .setRequestApiKey(api.id)
+                .setRequestApiKey(apiKey)
                 .setRequestApiVersion((short) version)
                 .setCorrelationId(++correlationId)
                 .setClientId("raw");
         ByteBuf frame = PartWritable.encode(
                         ByteBufAllocator.DEFAULT,
                         header,
-                        Messages.requestHeaderVersion(api.id, (short) version),
+                        Messages.requestHeaderVersion(apiKey, (short) version),
                         body,
                         (short) version)
                 .gather(ByteBufAllocator.DEFAULT);
@@ -53,15 +57,19 @@ final class RawClient implements AutoCloseable {
 
     /** The next answer, which must be the one to {@code expectedId}. */
     ApiMessage receive(ApiKeys api, int version, int expectedId) throws IOException {
+        return receive(api.id, version, expectedId);
+    }
+
+    private ApiMessage receive(short apiKey, int version, int expectedId) throws IOException {
         byte[] bytes = new byte[in.readInt()];
         in.readFully(bytes);
         ByteBufReadable readable = new ByteBufReadable(Unpooled.wrappedBuffer(bytes));
         ResponseHeaderData header =
-                new ResponseHeaderData(readable, Messages.responseHeaderVersion(api.id, (short) version));
+                new ResponseHeaderData(readable, Messages.responseHeaderVersion(apiKey, (short) version));
         if (header.correlationId() != expectedId) {
             throw new AssertionError("answer to " + header.correlationId() + ", expected " + expectedId);
         }
-        ApiMessage body = Messages.newResponse(api.id);
+        ApiMessage body = Messages.newResponse(apiKey);
         body.read(readable, (short) version);
         if (readable.remaining() > 0) {
             throw new AssertionError(readable.remaining() + " bytes are left over");
@@ -71,6 +79,11 @@ final class RawClient implements AutoCloseable {
 
     ApiMessage call(ApiKeys api, int version, ApiMessage body) throws IOException {
         return receive(api, version, send(api, version, body));
+    }
+
+    /** Also sends Kagami's own requests. */
+    ApiMessage call(int version, ApiMessage body) throws IOException {
+        return receive(body.apiKey(), version, send(body.apiKey(), version, body));
     }
 
     /** True when the broker has closed the connection without another byte. */

@@ -145,7 +145,7 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
 
     private boolean room(ChannelHandlerContext ctx) {
         return deferred == null
- && outstanding.size() < OUTSTANDING_MAX
+                && outstanding.size() < OUTSTANDING_MAX
                 && outstandingBytes < OUTSTANDING_BYTES_MAX
                 && ctx.channel().isWritable()
                 && !throttled(ctx);

@@ -1,12 +1,12 @@
 package io.kagami.broker.net;
 
-import java.util.function.ObjIntConsumer;
-import java.util.function.IntPredicate;
 import io.kagami.broker.core.security.Access;
 import java.net.InetSocketAddress;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntPredicate;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 
 /** What is known of one client connection. */

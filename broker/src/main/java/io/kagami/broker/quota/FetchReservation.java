@@ -31,7 +31,8 @@ final class FetchReservation {
     Decision decide(Limit wanted, int foundBytes) {
         if (wanted.equals(limit) && foundBytes <= bytes && buckets.nowNanos() - dueNanos >= 0) {
             limit = null;
-            return new Decision(true, buckets.charge(wanted, (long) foundBytes - bytes).afterMs());
+            return new Decision(
+                    true, buckets.charge(wanted, (long) foundBytes - bytes).afterMs());
         }
         cancel();
         QuotaBuckets.Debt debt = buckets.charge(wanted, foundBytes);

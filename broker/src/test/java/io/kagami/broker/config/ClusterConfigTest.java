@@ -170,7 +170,8 @@ class ClusterConfigTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"allow.plaintext=true", "ssl.client.auth=required", "listener.name.controller.ssl.client.auth=required"})
+    @CsvSource({"allow.plaintext=true", "ssl.client.auth=required", "listener.name.controller.ssl.client.auth=required"
+    })
     void anSslControllerListenerOpensWithClientCertificatesOrConsent(String remedy) {
         BrokerConfig config = parse(
                 NODE,

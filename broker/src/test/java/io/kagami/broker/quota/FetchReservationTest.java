@@ -31,7 +31,8 @@ class FetchReservationTest {
         FetchReservation[] reservations = new FetchReservation[connections];
         Arrays.setAll(reservations, i -> new FetchReservation(buckets));
         long[] received = new long[connections];
-        Queue<Due> due = new PriorityQueue<>(Comparator.comparingLong(Due::nanos).thenComparingInt(Due::connection));
+        Queue<Due> due =
+                new PriorityQueue<>(Comparator.comparingLong(Due::nanos).thenComparingInt(Due::connection));
         for (int i = 0; i < connections; i++) {
             due.add(new Due(i, 0));
         }

@@ -31,7 +31,9 @@ class QuotaBucketsTest {
         buckets.charge(first, 3000);
         assertThat(buckets.charge(limit(name + "a", name + "a"), 0).beforeMs()).isEqualTo(2000);
         assertThat(buckets.charge(limit(name + "a", name + "b"), 0).beforeMs()).isZero();
-        assertThat(buckets.charge(limit(name + "a", first.sharedBy().clientId()), 0).beforeMs()).isZero();
+        assertThat(buckets.charge(limit(name + "a", first.sharedBy().clientId()), 0)
+                        .beforeMs())
+                .isZero();
     }
 
     @Test

@@ -1,7 +1,5 @@
 package io.kagami.broker.api.admin;
 
-import io.kagami.protocol.Printable;
-import org.apache.kafka.common.acl.AclOperation;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.HostPort;
 import io.kagami.broker.api.MetadataErrors;
@@ -9,6 +7,7 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
 import io.kagami.raft.Quorum;
 import java.time.InstantSource;
@@ -20,6 +19,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.AddRaftVoterRequestData;
 import org.apache.kafka.common.message.AddRaftVoterResponseData;
@@ -87,8 +87,9 @@ public final class QuorumHandler {
         if (!session.access().checkOnCluster(AclOperation.ALTER)) {
             return new DescribeClusterResponseData()
                     .setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code())
-                    .setErrorMessage(Printable.of(session.principal())
-                            + " needs ALTER on the cluster to describe it on a controller listener. Grant that right, or use a broker's listener.");
+                    .setErrorMessage(
+                            Printable.of(session.principal())
+                                    + " needs ALTER on the cluster to describe it on a controller listener. Grant that right, or use a broker's listener.");
         }
         if (body.endpointType() != QuorumDescription.CONTROLLER_ENDPOINTS) {
             return new DescribeClusterResponseData()

@@ -1,6 +1,5 @@
 package io.kagami.broker.api.fetch;
 
-import java.util.function.IntPredicate;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.fetch.FetchReader.Found;
 import io.kagami.broker.api.fetch.FetchSessions.Turn;
@@ -33,6 +32,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.FetchRequestData;
