@@ -139,9 +139,9 @@ final class GroupsCommand implements Callable<Integer> {
         } else {
             Table table = new Table("GROUP", "TYPE", "PROTOCOL", "STATE", "COORDINATOR");
             groups.forEach(group -> table.row(
-                    group.group(),
+                    Printable.shorten(group.group()),
                     group.type(),
-                    group.protocolType().isEmpty() ? "-" : group.protocolType(),
+                    group.protocolType().isEmpty() ? "-" : Printable.shorten(group.protocolType()),
                     group.state() == null ? Numbers.UNKNOWN : group.state(),
                     group.coordinator()));
             table.lines().forEach(screen.out()::println);
@@ -154,7 +154,7 @@ final class GroupsCommand implements Callable<Integer> {
             List<Map<String, Object>> list = new ArrayList<>();
             for (Row row : rows) {
                 Map<String, Object> map = new LinkedHashMap<>();
-                map.put("group", row.group.group());
+                map.put("group", Printable.shorten(row.group.group()));
                 map.put("topic", row.partition.topic());
                 map.put("partition", row.partition.partition());
                 map.put("committedOffset", row.committed);
@@ -171,7 +171,7 @@ final class GroupsCommand implements Callable<Integer> {
             Table table = new Table(
                     "GROUP", "TOPIC", "PARTITION", "COMMITTED-OFFSET", "END-OFFSET", "LAG", "STATE", "MEMBERS");
             rows.forEach(row -> table.row(
-                    row.group.group(),
+                    Printable.shorten(row.group.group()),
                     row.partition.topic(),
                     row.partition.partition(),
                     row.committed,

@@ -2,14 +2,17 @@ package io.kagami.mirror;
 
 import java.util.Collection;
 import java.util.List;
+import java.util.StringJoiner;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 
 /** Fragments that the messages of several packages share. */
 public final class Texts {
     private static final int ITEMS_MAX = 5;
     private static final int NAMES_MAX = 20;
+
+    /** A list ends with the item that reaches this length. */
+    private static final int CHARACTERS_MAX = 3_000;
 
     private Texts() {}
 
@@ -23,14 +26,22 @@ public final class Texts {
         return list(items, Function.identity(), ITEMS_MAX);
     }
 
-    /** The first twenty items, and the number of the others. */
+    /** At most twenty items, and the number of the others. */
     public static <T> String named(Collection<T> items, Function<T, String> text) {
         return list(items, text, NAMES_MAX);
     }
 
     private static <T> String list(Collection<T> items, Function<T, String> text, int limit) {
-        return items.stream().limit(limit).map(text).collect(Collectors.joining(", "))
-                + (items.size() > limit ? " and " + (items.size() - limit) + " more" : "");
+        StringJoiner list = new StringJoiner(", ");
+        int shown = 0;
+        for (T item : items) {
+            if (shown == limit || list.length() >= CHARACTERS_MAX) {
+                return list + " and " + (items.size() - shown) + " more";
+            }
+            list.add(text.apply(item));
+            shown++;
+        }
+        return list.toString();
     }
 
     public static String recreated(Uuid is, Uuid was) {

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.ToIntFunction;
 
 /** Runs asynchronous tasks with a bound on how many are in flight. Used on the mirror's loop only. */
 public final class Windows {
@@ -11,9 +12,21 @@ public final class Windows {
 
     /** Consecutive views of at most {@code size} items. */
     public static <T> List<List<T>> split(List<T> items, int size) {
+        return split(items, size, Integer.MAX_VALUE, item -> 0);
+    }
+
+    /** Consecutive views of at most {@code size} items. A view also ends with the item that brings it to {@code bytesMax}. */
+    public static <T> List<List<T>> split(List<T> items, int size, int bytesMax, ToIntFunction<T> bytesOf) {
         List<List<T>> slices = new ArrayList<>();
-        for (int from = 0; from < items.size(); from += size) {
-            slices.add(items.subList(from, Math.min(items.size(), from + size)));
+        int from = 0;
+        long bytes = 0;
+        for (int end = 1; end <= items.size(); end++) {
+            bytes += bytesOf.applyAsInt(items.get(end - 1));
+            if (end - from == size || bytes >= bytesMax || end == items.size()) {
+                slices.add(items.subList(from, end));
+                from = end;
+                bytes = 0;
+            }
         }
         return slices;
     }

@@ -1,15 +1,47 @@
 package io.kagami.protocol;
 
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
 /** Names that clients choose, made harmless for a log line or a terminal. */
 public final class Printable {
     private static final int CHARACTERS_MAX = 256;
     private static final int TEXT_CHARACTERS_MAX = 8_000;
 
+    private static final int DIGEST_BYTES = 16;
+
     private Printable() {}
 
-    /** Control characters, line separators and lone surrogates are escaped, the rest is cut at 256 characters. */
+    /** A name of up to 256 characters as it is, a longer one as {@link #shorten(String, int)} describes. Nothing is escaped. */
+    public static String shorten(String name) {
+        return shorten(name, CHARACTERS_MAX);
+    }
+
+    /**
+     * Replaces the characters beyond the limit with {@code ...} and the first 32 hexadecimal digits of the whole name's SHA-256. The result is
+     * longer than the limit, so it differs from every name that is not shortened. It must not be shortened again.
+     */
+    public static String shorten(String name, int charactersMax) {
+        if (name.length() <= charactersMax) {
+            return name;
+        }
+        int end = Character.isHighSurrogate(name.charAt(charactersMax - 1)) ? charactersMax - 1 : charactersMax;
+        return name.substring(0, end) + "..." + digest(name);
+    }
+
+    private static String digest(String name) {
+        try {
+            byte[] digest = MessageDigest.getInstance("SHA-256").digest(name.getBytes(StandardCharsets.UTF_8));
+            return HexFormat.of().formatHex(digest, 0, DIGEST_BYTES);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JDK has SHA-256", e);
+        }
+    }
+
+    /** Shortens the name, and escapes control characters, line separators and surrogates. */
     public static String of(String name) {
-        return escape(name, CHARACTERS_MAX, false);
+        return escape(shorten(name), false);
     }
 
     /** Like {@link #of}, but also escapes the double quote that delimits the value of a log field. */
@@ -19,13 +51,14 @@ public final class Printable {
 
     /** For messages and patterns: backslashes stay, and the limit is 8,000 characters. */
     public static String text(String message) {
-        return escape(message, TEXT_CHARACTERS_MAX, true);
+        return escape(
+                message.length() > TEXT_CHARACTERS_MAX ? message.substring(0, TEXT_CHARACTERS_MAX) + "..." : message,
+                true);
     }
 
-    private static String escape(String name, int charactersMax, boolean keepBackslashes) {
+    private static String escape(String name, boolean keepBackslashes) {
         StringBuilder out = new StringBuilder();
-        int end = Math.min(name.length(), charactersMax);
-        for (int i = 0; i < end; i++) {
+        for (int i = 0; i < name.length(); i++) {
             char c = name.charAt(i);
             boolean harmless = !Character.isISOControl(c)
                     && c != '\u2028'
@@ -39,6 +72,6 @@ public final class Printable {
                 out.append(String.format("\\u%04x", (int) c));
             }
         }
-        return end < name.length() ? out.append("...").toString() : out.toString();
+        return out.toString();
     }
 }

@@ -2,6 +2,7 @@ package io.kagami.broker.audit;
 
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.JsonText;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.AclResource;
 import java.time.InstantSource;
 import java.util.HashSet;
@@ -17,7 +18,9 @@ import org.apache.kafka.common.acl.AclOperation;
 /** Formats audit events. Callers pass names and error codes, never a config value or a token. */
 public final class AuditLog {
     private static final int DENIALS_PER_SECOND = 20;
-    private static final int UNTRUSTED_CHARACTERS_MAX = 256;
+
+    /** Keeps the texts of an ACL whole. What an unauthenticated or denied client has sent is shortened further. */
+    private static final int TEXT_CHARACTERS_MAX = 4096;
 
     /** Who caused an event. The address and listener are null if it did not come over the network. */
     public record Actor(String principal, String address, String listener) {
@@ -60,7 +63,19 @@ public final class AuditLog {
         line.put("address", actor.address());
         line.put("listener", actor.listener());
         line.putAll(new TreeMap<>(details));
-        return JsonText.write(line);
+        return JsonText.write(shortenTexts(line));
+    }
+
+    private static Object shortenTexts(Object value) {
+        if (value instanceof Map<?, ?> map) {
+            Map<Object, Object> copy = new LinkedHashMap<>();
+            map.forEach((key, each) -> copy.put(shortenTexts(key), shortenTexts(each)));
+            return copy;
+        }
+        if (value instanceof List<?> list) {
+            return list.stream().map(AuditLog::shortenTexts).toList();
+        }
+        return value instanceof String text ? Printable.shorten(text, TEXT_CHARACTERS_MAX) : value;
     }
 
     /** The user is the name that the client claimed, or null. */
@@ -68,8 +83,11 @@ public final class AuditLog {
         Actor peer = Actor.of(session);
         record(
                 "login.failed",
-                new Actor(user == null ? peer.principal() : "User:" + truncate(user), peer.address(), peer.listener()),
-                Map.of("mechanism", truncate(mechanism), "reason", truncate(reason)));
+                new Actor(
+                        user == null ? peer.principal() : "User:" + Printable.shorten(user),
+                        peer.address(),
+                        peer.listener()),
+                Map.of("mechanism", Printable.shorten(mechanism), "reason", Printable.shorten(reason)));
     }
 
     /** Denials are sampled, because clients retry them. */
@@ -78,7 +96,7 @@ public final class AuditLog {
             record(
                     "access.denied",
                     Actor.of(session),
-                    Map.of("operation", operation, "resourceType", type, "resourceName", truncate(name)));
+                    Map.of("operation", operation, "resourceType", type, "resourceName", Printable.shorten(name)));
         }
     }
 
@@ -89,9 +107,5 @@ public final class AuditLog {
             recentDenials.clear();
         }
         return recentDenials.size() < DENIALS_PER_SECOND && recentDenials.add(denial);
-    }
-
-    private static String truncate(String text) {
-        return text.length() > UNTRUSTED_CHARACTERS_MAX ? text.substring(0, UNTRUSTED_CHARACTERS_MAX) + "..." : text;
     }
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,11 +25,13 @@ public final class AuditLoop implements AutoCloseable {
     private static final long FILE_BYTES_MAX = 64 << 20;
     private static final int OLD_FILES = 9;
     private static final int QUEUE_MAX = 10_000;
+    static final int QUEUED_BYTES_MAX = 16 << 20;
     /** A hung disk must not hold up a failover. */
     private static final long WAIT_MS = 1000;
 
     private final Path file;
     private final long fileBytesMax;
+    private final AtomicLong queuedBytes = new AtomicLong();
     private final ExecutorService thread = new ThreadPoolExecutor(
             1,
             1,
@@ -48,14 +51,28 @@ public final class AuditLoop implements AutoCloseable {
 
     /** Completes when the operating system has the lines, or after a second. */
     public CompletionStage<Void> append(List<String> lines) {
+        long bytes = lines.stream().mapToLong(String::length).sum();
+        if (queuedBytes.getAndAdd(bytes) >= QUEUED_BYTES_MAX) {
+            return reject(lines, bytes);
+        }
         try {
-            return CompletableFuture.runAsync(() -> write(lines), thread)
+            return CompletableFuture.runAsync(
+                            () -> {
+                                queuedBytes.addAndGet(-bytes);
+                                write(lines);
+                            },
+                            thread)
                     .copy()
                     .completeOnTimeout(null, WAIT_MS, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            divert(lines, "its queue is full or closed");
-            return CompletableFuture.completedFuture(null);
+            return reject(lines, bytes);
         }
+    }
+
+    private CompletionStage<Void> reject(List<String> lines, long bytes) {
+        queuedBytes.addAndGet(-bytes);
+        divert(lines, "its queue is full or closed");
+        return CompletableFuture.completedFuture(null);
     }
 
     /** Opens the file each time, so an external tool may move it away. */

@@ -10,6 +10,7 @@ import io.kagami.broker.core.group.GroupRecords;
 import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.core.group.Outcome;
+import io.kagami.broker.core.group.RecordSizes;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.time.Clocks;
@@ -109,14 +110,19 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
     }
 
     @Override
-    ByteBuffer batch(Outcome outcome, long nowMs) {
+    List<Supplier<ByteBuffer>> batches(Outcome outcome, long nowMs) {
+        return RecordSizes.batches(outcome.records()).stream()
+                .<Supplier<ByteBuffer>>map(records -> () -> batch(records, outcome.producer(), nowMs))
+                .toList();
+    }
+
+    private ByteBuffer batch(List<GroupRecord> records, Outcome.Producer producer, long nowMs) {
         BatchBuilder batch = new BatchBuilder(Codec.NONE);
-        Outcome.Producer producer = outcome.producer();
         if (producer != null) {
             batch.producer(producer.id(), producer.epoch(), -1).transactional();
         }
         List<RecordHeader> stamp = CommitStamp.headers(cluster.image());
-        for (GroupRecord record : outcome.records()) {
+        for (GroupRecord record : records) {
             byte[] value = GroupRecords.value(record);
             if (!stamp.isEmpty() && value != null && record instanceof GroupRecord.Offset) {
                 batch.append(nowMs, ByteBuffer.wrap(GroupRecords.key(record)), ByteBuffer.wrap(value), stamp);

@@ -9,6 +9,7 @@ import io.kagami.protocol.Causes;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -98,8 +99,8 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     /** How to read the log into the shard. */
     abstract ShardLoad load(S into);
 
-    /** The records of the outcome, which has some. */
-    abstract ByteBuffer batch(O outcome, long nowMs);
+    /** The outcome's records as consecutive batches, each encoded only when it is appended. The log may end after any of them. */
+    abstract List<Supplier<ByteBuffer>> batches(O outcome, long nowMs);
 
     /** The log is read, and nothing is answered before this has ended. */
     CompletionStage<Void> mended() {
@@ -115,7 +116,7 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     /** The outcome is committed; its replies follow. */
     abstract void done(O outcome);
 
-    /** Nothing of the outcome was written. */
+    /** The outcome was not written, or only its first batches were. */
     abstract void notWritten(O outcome, Throwable why);
 
     /** Before anything that waits gets its turn. */
@@ -376,11 +377,41 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
 
     private void carryOut(O outcome) {
         if (outcome.writes()) {
-            ByteBuffer batch = batch(outcome, clocks.wall().millis());
-            write(to -> to.append(batch), (appended, failure) -> afterAppend(outcome, appended, failure));
+            appendNext(outcome, batches(outcome, clocks.wall().millis()).iterator(), null);
         } else {
             commits.afterCommit(() -> finish(outcome));
         }
+    }
+
+    /** @param first the result of the outcome's first batch, or null if that is the next one */
+    private void appendNext(O outcome, Iterator<Supplier<ByteBuffer>> batches, Appended first) {
+        ByteBuffer batch = batches.next().get();
+        write(to -> to.append(batch), (appended, failure) -> {
+            if (failure != null && first != null) {
+                // The log has a part of the outcome, and the shard has none of it.
+                notWritten(outcome, failure);
+                beginLoad();
+            } else if (failure != null) {
+                refuse(outcome, failure);
+            } else if (batches.hasNext()) {
+                appendLater(() -> appendNext(outcome, batches, first == null ? appended : first));
+            } else {
+                afterAppend(outcome, (first == null ? appended : first).baseOffset(), appended.endOffset());
+            }
+        });
+    }
+
+    /** Lets the other partitions of the loop run, while the events of this shard keep waiting. */
+    private void appendLater(Runnable append) {
+        S decidedBy = shard;
+        appending = true;
+        post(() -> {
+            appending = false;
+            if (phase == Phase.READY && shard == decidedBy) {
+                guard(append);
+            }
+            drain();
+        });
     }
 
     /** The only way to the log. {@code then} runs unless the shard is unloaded meanwhile; after a failure nothing was written. */
@@ -404,14 +435,14 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
         });
     }
 
-    private void afterAppend(O outcome, Appended appended, Throwable failure) {
-        if (failure == null) {
-            shard.onWritten(outcome, appended.baseOffset());
-            written();
-            commits.appended(appended.endOffset());
-            commits.afterCommit(() -> finish(outcome));
-            return;
-        }
+    private void afterAppend(O outcome, long baseOffset, long endOffset) {
+        shard.onWritten(outcome, baseOffset);
+        written();
+        commits.appended(endOffset);
+        commits.afterCommit(() -> finish(outcome));
+    }
+
+    private void refuse(O outcome, Throwable failure) {
         notWritten(outcome, failure);
         O refusal = shard.onRefused(outcome, Errors.forException(failure), nowMs());
         commits.afterCommit(() -> reply(refusal));

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -110,12 +111,12 @@ public final class TxnHost extends ShardRuntime<TxnShard, TxnOutcome> {
     }
 
     @Override
-    ByteBuffer batch(TxnOutcome outcome, long nowMs) {
+    List<Supplier<ByteBuffer>> batches(TxnOutcome outcome, long nowMs) {
         BatchBuilder batch = new BatchBuilder(Codec.NONE);
         for (TxnRecord record : outcome.records()) {
             batch.append(nowMs, TxnRecords.key(record), TxnRecords.value(record));
         }
-        return batch.build();
+        return List.of(batch::build);
     }
 
     @Override

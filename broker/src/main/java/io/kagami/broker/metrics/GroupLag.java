@@ -1,5 +1,6 @@
 package io.kagami.broker.metrics;
 
+import io.kagami.protocol.Printable;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,13 +43,14 @@ final class GroupLag {
         Map<GroupTopic, Lag> lags = new LinkedHashMap<>();
         for (Group group :
                 groups.stream().sorted(Comparator.comparing(Group::id)).toList()) {
+            String label = lags.size() < seriesMax ? Printable.shorten(group.id()) : OTHER.group();
             if (lags.size() < seriesMax && !group.offsets().isEmpty()) {
-                samples.add("kagami_consumer_group_members", group.members(), "group", group.id());
+                samples.add("kagami_consumer_group_members", group.members(), "group", label);
             }
             for (Offset offset : group.offsets()) {
                 long end = highWatermark.applyAsLong(offset);
                 Lag lag = end == UNKNOWN ? new Lag(0, 1) : new Lag(Math.max(0, end - offset.committed()), 0);
-                GroupTopic key = new GroupTopic(group.id(), offset.topic());
+                GroupTopic key = new GroupTopic(label, offset.topic());
                 boolean labelled = lags.size() < seriesMax || lags.containsKey(key);
                 lags.merge(labelled ? key : OTHER, lag, Lag::plus);
                 if (perPartition && labelled) {

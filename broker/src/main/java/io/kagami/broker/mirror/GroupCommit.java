@@ -25,6 +25,9 @@ final class GroupCommit<B extends GroupCommit.Batch> implements AutoCloseable {
     static final int WAITING_MAX = 100_000;
     private static final int TOGETHER_MAX = 5_000;
 
+    /** A batch ends with the write that brings it to this size. */
+    static final int BATCH_BYTES_MAX = 1 << 20;
+
     /** What the log holds. */
     interface Contents<B extends Batch> {
         /** Reading begins, from the log's start. */
@@ -41,6 +44,9 @@ final class GroupCommit<B extends GroupCommit.Batch> implements AutoCloseable {
     /** Writes that are made together. */
     interface Batch {
         List<StoreRow> rows();
+
+        /** The size of those parts of the rows that can be large. */
+        long bytes();
 
         /** They are on disk. */
         void apply(long baseOffset);
@@ -236,7 +242,7 @@ final class GroupCommit<B extends GroupCommit.Batch> implements AutoCloseable {
         B batch = contents.begin();
         List<Runnable> answers = new ArrayList<>();
         List<Waiting<B, ?>> together = new ArrayList<>();
-        while (!waiting.isEmpty() && together.size() < TOGETHER_MAX) {
+        while (!waiting.isEmpty() && together.size() < TOGETHER_MAX && batch.bytes() < BATCH_BYTES_MAX) {
             Waiting<B, ?> next = poll();
             Runnable answer = next.decide(batch);
             if (answer != null) {

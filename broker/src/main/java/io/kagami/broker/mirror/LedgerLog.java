@@ -146,6 +146,8 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         private final List<StoreRow> rows = new ArrayList<>();
         private final List<Added> added = new ArrayList<>();
 
+        private long bytes;
+
         Adds(Index index) {
             this.index = index;
         }
@@ -176,6 +178,12 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
             texts.put(identity, counts);
             rows.add(new StoreRow(identity.getBytes(StandardCharsets.UTF_8), text.getBytes(StandardCharsets.UTF_8)));
             added.add(new Added(identity, entryOrNull));
+            bytes += text.length();
+        }
+
+        @Override
+        public long bytes() {
+            return bytes;
         }
 
         @Override
@@ -290,13 +298,38 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
             return new Page(List.of(), -1);
         }
         LogScan scan = new LogScan(partition::view, from, end);
-        List<Line> lines = new ArrayList<>();
-        boolean more = scan.step((offset, key, value) -> {
-            if (value != null && LedgerJson.isReceipt(new String(key, StandardCharsets.UTF_8)) == receipts) {
-                lines.add(line(new String(value, StandardCharsets.UTF_8), receipts));
+        PageBuilder page = new PageBuilder(receipts);
+        boolean more = scan.step(page);
+        return page.build(more ? scan.offset() : -1);
+    }
+
+    /** Ends a page within a batch if necessary, because an earlier release wrote batches of any size. */
+    private static final class PageBuilder implements RecordLog.Rows {
+        private final boolean receipts;
+        private final List<Line> lines = new ArrayList<>();
+        private long bytes;
+        private long firstOmittedOffset = -1;
+
+        PageBuilder(boolean receipts) {
+            this.receipts = receipts;
+        }
+
+        @Override
+        public void row(long offset, byte[] key, byte[] value) {
+            if (value == null || LedgerJson.isReceipt(new String(key, StandardCharsets.UTF_8)) != receipts) {
+                return;
             }
-        });
-        return new Page(lines, more ? scan.offset() : -1);
+            if (bytes < LogScan.CHUNK_BYTES) {
+                lines.add(line(new String(value, StandardCharsets.UTF_8), receipts));
+                bytes += value.length;
+            } else if (firstOmittedOffset < 0) {
+                firstOmittedOffset = offset;
+            }
+        }
+
+        Page build(long nextBatchOffset) {
+            return new Page(lines, firstOmittedOffset < 0 ? nextBatchOffset : firstOmittedOffset);
+        }
     }
 
     private static Line line(String text, boolean isReceipt) {

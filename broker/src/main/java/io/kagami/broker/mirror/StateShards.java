@@ -99,6 +99,11 @@ final class StateShards implements StateCalls, AutoCloseable {
         }
 
         @Override
+        public long bytes() {
+            return batch.groupBytes();
+        }
+
+        @Override
         public void apply(long baseOffset) {
             batch.apply();
             held.changed();
@@ -283,6 +288,16 @@ final class StateShards implements StateCalls, AutoCloseable {
     }
 
     @Override
+    public CompletionStage<Map<String, Map<StoreKey.OfSynced, Long>>> readOffsetsByGroup(int shard, String mirror) {
+        return readOffsets(shard, mirror).thenApply(offsets -> {
+            Map<String, Map<StoreKey.OfSynced, Long>> groups = new HashMap<>();
+            offsets.forEach((key, offset) -> groups.computeIfAbsent(key.group(), group -> new HashMap<>())
+                    .put(key.withGroup(null), offset));
+            return groups;
+        });
+    }
+
+    @Override
     public CompletionStage<Void> putOffsets(
             int shard, int coordinator, String mirror, Map<StoreKey.OfSynced, Long> offsets) {
         return shards.get(shard).submit(writes -> {
@@ -304,13 +319,19 @@ final class StateShards implements StateCalls, AutoCloseable {
                     Stream.of(table.states(), table.synced(), table.cuts())
                             .<StoreKey>flatMap(records -> records.keySet().stream())
                             .filter(key -> !StoredKeys.isCurrent(image, key))
+                            .takeWhile(key -> writes.bytes() < GroupCommit.BATCH_BYTES_MAX)
                             .forEach(writes.batch()::forget);
                     table.positions().forEach((key, position) -> {
                         if (!StoredKeys.isCurrent(image, key, position)) {
                             writes.batch().forgetUnlessReplaced(key);
                         }
                     });
-                    return null;
+                    return writes.bytes() >= GroupCommit.BATCH_BYTES_MAX;
+                })
+                .thenAccept(batchWasFull -> {
+                    if (batchWasFull) {
+                        forgetObsolete(shard);
+                    }
                 })
                 .exceptionally(failure -> {
                     if (!closed && shard.partition().tenure() == shard.tenure()) {

@@ -24,6 +24,7 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorError;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -304,13 +305,23 @@ final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
     public CompletionStage<Void> load(String mirror) {
         Map<StoreKey.OfSynced, Long> copy = new ConcurrentHashMap<>();
         return CompletableFuture.allOf(IntStream.range(0, topic.partitions())
-                        .mapToObj(number -> router.call(number, shard -> shard.readOffsets(number, mirror))
-                                .thenAccept(copy::putAll))
+                        .mapToObj(number -> loadOffsets(number, mirror, copy))
                         .toArray(CompletableFuture<?>[]::new))
                 .thenRun(() -> {
                     copy.keySet().removeIf(key -> !StoredKeys.isCurrent(cluster.image(), key));
                     offsets.put(mirror, copy);
                 });
+    }
+
+    private CompletableFuture<Void> loadOffsets(int number, String mirror, Map<StoreKey.OfSynced, Long> into) {
+        return router.call(number, shard -> shard.readOffsetsByGroup(number, mirror))
+                .thenAccept(groups -> groups.forEach(
+                        (group, rows) -> rows.forEach((key, offset) -> into.put(key.withGroup(group), offset))))
+                .exceptionallyCompose(failure -> Causes.of(failure) instanceof Refused refused
+                                && refused.errorCode() == Errors.UNSUPPORTED_VERSION.code()
+                        ? router.call(number, shard -> shard.readOffsets(number, mirror))
+                                .thenAccept(into::putAll)
+                        : CompletableFuture.failedFuture(failure));
     }
 
     /** Empty when the topic is gone. */

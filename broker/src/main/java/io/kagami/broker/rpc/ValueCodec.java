@@ -2,6 +2,7 @@ package io.kagami.broker.rpc;
 
 import io.kagami.broker.core.cluster.ByteReader;
 import io.kagami.broker.core.cluster.ByteWriter;
+import io.kagami.protocol.LongNames;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
@@ -45,7 +46,9 @@ record ValueCodec(String schema, BiConsumer<ByteWriter, Object> writer, Function
                         (out, v) -> out.int64(Double.doubleToLongBits((Double) v)),
                         in -> Double.longBitsToDouble(in.int64())));
         all.put(Long.class, all.get(long.class).nullable());
-        all.put(String.class, new ValueCodec("string", (out, v) -> out.string((String) v), ByteReader::string));
+        all.put(
+                String.class,
+                new ValueCodec("string", (out, v) -> out.string((String) v), in -> LongNames.share(in.string())));
         all.put(Uuid.class, new ValueCodec("uuid", (out, v) -> out.uuid((Uuid) v), ByteReader::uuid).nullable());
         all.put(ByteBuffer.class, new ValueCodec("bytes", (out, v) -> out.bytes((ByteBuffer) v), ByteReader::bytes));
         all.put(Void.class, new ValueCodec("void", (out, v) -> {}, in -> null));

@@ -2,8 +2,14 @@ package io.kagami.broker.audit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.protocol.JsonText;
+import io.kagami.protocol.Printable;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,5 +25,20 @@ class AuditLoopTest {
         assertThat(dir.resolve("audit.log")).hasContent("line 12");
         assertThat(dir.resolve("audit.log.9")).hasContent("line 3");
         assertThat(dir.resolve("audit.log.10")).doesNotExist();
+    }
+
+    @Test
+    void longTextsAreShortenedAtEveryDepth(@TempDir Path dir) throws IOException {
+        String name = "x".repeat(Short.MAX_VALUE);
+        String shortened = Printable.shorten(name, 4096);
+        try (AuditLoop loop = new AuditLoop(dir.resolve("audit.log"))) {
+            new AuditLog(loop, InstantSource.system())
+                    .record("event", AuditLog.Actor.local(name), Map.of("nested", Map.of(name, List.of(name))))
+                    .toCompletableFuture()
+                    .join();
+        }
+        Map<?, ?> line = (Map<?, ?>) JsonText.read(Files.readString(dir.resolve("audit.log")));
+        assertThat(line.get("principal")).isEqualTo(shortened);
+        assertThat(line.get("nested")).isEqualTo(Map.of(shortened, List.of(shortened)));
     }
 }

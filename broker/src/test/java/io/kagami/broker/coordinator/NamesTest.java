@@ -14,7 +14,7 @@ class NamesTest {
         assertThat(Printable.of("group-1 ü 鏡")).isEqualTo("group-1 ü 鏡");
         assertThat(Printable.of("a\nERROR\r\u001b[31m\u0000\u2028\u202e\\"))
                 .isEqualTo("a\\u000aERROR\\u000d\\u001b[31m\\u0000\\u2028\\u202e\\u005c");
-        assertThat(Printable.of("x".repeat(257))).isEqualTo("x".repeat(256) + "...");
+        assertThat(Printable.of("x".repeat(257))).matches("x{256}\\.\\.\\.[0-9a-f]{32}");
     }
 
     /** Kafka's own choice; some hashes are negative, one has no absolute value. */

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.metrics.GroupLag.Group;
 import io.kagami.broker.metrics.GroupLag.Offset;
+import io.kagami.protocol.Printable;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -53,5 +55,37 @@ class GroupLagTest {
     void aGroupIdCannotBreakOutOfItsLabel() {
         assertThat(lines(new GroupLag(10, false), List.of(group("a\"} 1\n\\")), 10, 10))
                 .contains("kagami_consumer_group_members{group=\"a\\\"} 1\\n\\\\\"} 1.0");
+    }
+
+    @Test
+    void longGroupIdsAreShortenedAndKeepTheirOwnSeries() {
+        String prefix = "x".repeat(Short.MAX_VALUE - 1);
+        assertThat(lines(new GroupLag(10, true), List.of(group(prefix + "a"), group(prefix + "b")), 11, 12))
+                .doesNotHaveDuplicates()
+                .allMatch(line -> line.length() < 400)
+                .contains(
+                        "kagami_consumer_group_lag{group=\"" + Printable.shorten(prefix + "a") + "\",topic=\"t\"} 3.0",
+                        "kagami_consumer_group_lag{group=\"" + Printable.shorten(prefix + "b") + "\",topic=\"t\"} 3.0",
+                        "kagami_metrics_omitted_series 0.0");
+    }
+
+    @Test
+    void aFullMetricOmitsSeriesAndDisplacesNoOther() {
+        int partitions = 20_000;
+        List<Offset> offsets = IntStream.range(0, partitions)
+                .mapToObj(partition -> new Offset("t", partition, 10))
+                .toList();
+        List<String> lines =
+                lines(new GroupLag(10, true), List.of(new Group("\u93e1".repeat(256), 1, offsets)), 11, 11);
+        List<String> shown = lines.stream()
+                .filter(line -> line.startsWith("kagami_consumer_group_partition_lag"))
+                .toList();
+        assertThat(shown.size()).isBetween(Samples.FAMILY_BYTES_MAX / 900, Samples.FAMILY_BYTES_MAX / 768);
+        assertThat(lines.get(lines.size() - 1))
+                .isEqualTo("kagami_metrics_omitted_series " + (double) (partitions - shown.size()));
+        assertThat(lines.stream().filter(line -> line.startsWith("kagami_consumer_group_lag{")))
+                .singleElement()
+                .asString()
+                .endsWith(" 20000.0");
     }
 }

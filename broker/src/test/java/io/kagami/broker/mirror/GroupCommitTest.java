@@ -70,6 +70,11 @@ class GroupCommitTest {
         }
 
         @Override
+        public long bytes() {
+            return batch.groupBytes();
+        }
+
+        @Override
         public void apply(long baseOffset) {
             batch.apply();
         }

@@ -17,6 +17,7 @@ import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
+import io.kagami.log.LogView;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.GroupDifference;
@@ -25,11 +26,18 @@ import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Receipt;
+import io.kagami.mirror.core.ReceiptGroups;
 import io.kagami.mirror.core.Salvaged;
 import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.protocol.records.BatchBuilder;
+import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.Codec;
+import io.kagami.protocol.records.RecordBatches;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -44,6 +52,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -400,5 +409,115 @@ class StoresTest {
             from = page.nextOffset();
         }
         assertThat(texts).hasSize(10);
+    }
+
+    private static final String LONGEST_GROUP = "g".repeat(Short.MAX_VALUE);
+
+    private List<BatchView> batches(String topic) throws IOException {
+        List<BatchView> batches = new ArrayList<>();
+        for (int number = 0; number < cluster.image().topics().get(topic).partitions(); number++) {
+            LogView view = partitions.get(topic, number).orElseThrow().view();
+            if (view.endOffset() > 0) {
+                RecordBatches.of(LogBytes.read(view, 0, Integer.MAX_VALUE)).forEach(batches::add);
+            }
+        }
+        return batches;
+    }
+
+    @Test
+    void syncedOffsetsOfLongGroupIdsAreWrittenAndDeletedInBoundedBatches() throws IOException {
+        get(cluster.createMirror("m", Map.of()));
+        create("t", ID, 1);
+        int groups = 100;
+        get(states.put("m", Map.of(new SyncedOffsets.Key("creates-the-topic", ID, 0), 5L)));
+        IntStream.range(1, groups)
+                .mapToObj(group ->
+                        states.put("m", Map.of(new SyncedOffsets.Key(LONGEST_GROUP.substring(3) + group, ID, 0), 5L)))
+                .toList()
+                .forEach(StoresTest::get);
+        restart();
+        assertThat(states.groupKeys("m").size()).isEqualTo(groups);
+        assertThat(states.groupKeys("m").stream()
+                        .allMatch(key -> states.last("m", key).orElseThrow() == 5))
+                .isTrue();
+        get(cluster.deleteTopic(ID));
+        Awaitility.await()
+                .until(() -> batches(InternalTopic.STATE).stream()
+                                .mapToLong(batch -> batch.lastOffset() - batch.baseOffset() + 1)
+                                .sum()
+                        == 2L * groups);
+        assertThat(batches(InternalTopic.STATE)).allMatch(batch -> batch.sizeInBytes() < 1_100_000);
+    }
+
+    @Test
+    void theKeysOfOneGroupKeepOneCopyOfItsId() {
+        get(cluster.createMirror("m", Map.of()));
+        create("t", ID, 8);
+        IntStream.range(0, 8)
+                .forEach(partition ->
+                        get(states.put("m", Map.of(new SyncedOffsets.Key(LONGEST_GROUP, ID, partition), 5L))));
+        restart();
+        List<SyncedOffsets.Key> keys = states.groupKeys("m");
+        assertThat(keys.size()).isEqualTo(8);
+        keys.forEach(key -> assertThat(key.group()).isSameAs(keys.get(0).group()));
+    }
+
+    private static Receipt receiptOf(long stopId, List<Receipt.GroupReceipt> groups, int omitted) {
+        return new Receipt("m", "t", ID, stopId, "source", 5, false, false, List.of(), groups, List.of(), omitted);
+    }
+
+    /** As an earlier release wrote it, with whole group IDs. */
+    private static Receipt largeReceipt(long stopId) {
+        return receiptOf(stopId, Collections.nCopies(10, new Receipt.GroupReceipt(LONGEST_GROUP, 0, 7, 8)), 0);
+    }
+
+    @Test
+    void receiptsThatWaitTogetherAreWrittenInBoundedBatches() throws IOException {
+        IntStream.range(0, 20)
+                .mapToObj(stop -> ledger.add(largeReceipt(stop)))
+                .toList()
+                .forEach(StoresTest::get);
+        assertThat(batches(InternalTopic.LEDGER)).allMatch(batch -> batch.sizeInBytes() < 1_400_000);
+    }
+
+    @Test
+    void aReceiptWithTheLargestRowsStaysWithinItsLimitAndKeepsTheCountOfTheOthers() {
+        Receipt.GroupReceipt row = new Receipt.GroupReceipt(
+                "\u0001".repeat(300),
+                Integer.MAX_VALUE,
+                Long.MAX_VALUE,
+                Long.MAX_VALUE,
+                GroupDifference.DESTINATION_ONLY);
+        ReceiptGroups groups = ReceiptGroups.of(Collections.nCopies(3_000, row));
+        Receipt stored = get(ledger.add(receiptOf(1, groups.rows(), groups.omitted())));
+        assertThat(stored.groupsOmitted())
+                .isPositive()
+                .isEqualTo(3_000 - stored.groups().size());
+        assertThat(lines(true).get(0).text().length()).isLessThan(ReceiptGroups.BYTES_MAX);
+    }
+
+    @Test
+    void aLargeBatchOfAnEarlierReleaseIsReadWholeInBoundedPages() {
+        get(ledger.add(largeReceipt(0)));
+        BatchBuilder batch = new BatchBuilder(Codec.NONE);
+        IntStream.range(1, 20)
+                .mapToObj(StoresTest::largeReceipt)
+                .forEach(receipt -> batch.append(
+                        5,
+                        LedgerJson.identity(receipt).getBytes(StandardCharsets.UTF_8),
+                        LedgerJson.write(receipt).getBytes(StandardCharsets.UTF_8)));
+        get(partitions.get(InternalTopic.LEDGER, 0).orElseThrow().append(batch.build()));
+        restart();
+        List<Receipt> read = new ArrayList<>();
+        for (long offset = 0; offset >= 0; ) {
+            LedgerCalls.Page page = get(ledger.read(offset, true));
+            assertThat(page.lines().size()).isLessThanOrEqualTo(4);
+            page.lines().forEach(line -> read.add(LedgerJson.readReceipt(line.text())));
+            offset = page.nextOffset();
+        }
+        assertThat(read.equals(IntStream.range(0, 20)
+                        .mapToObj(StoresTest::largeReceipt)
+                        .toList()))
+                .isTrue();
     }
 }

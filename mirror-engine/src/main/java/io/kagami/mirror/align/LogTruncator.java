@@ -7,6 +7,7 @@ import io.kagami.mirror.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Salvaged;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -320,7 +321,7 @@ final class LogTruncator {
                 from - 1,
                 mark,
                 -1,
-                "group " + group + " had committed " + from + " and was reset to " + plan.rewindTo(),
+                "group " + Printable.shorten(group) + " had committed " + from + " and was reset to " + plan.rewindTo(),
                 null);
     }
 

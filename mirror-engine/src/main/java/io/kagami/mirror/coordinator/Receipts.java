@@ -9,6 +9,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.core.Receipt.GroupReceipt;
 import io.kagami.mirror.core.Receipt.PartitionReceipt;
+import io.kagami.mirror.core.ReceiptGroups;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.StartOffsets;
 import io.kagami.mirror.core.StopFigures;
@@ -21,12 +22,14 @@ import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.sync.GroupComparison.Row;
 import io.kagami.mirror.sync.Syncs;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
@@ -54,9 +57,15 @@ final class Receipts {
     /** What drains have confirmed with the source, until the receipt uses it. */
     private final Map<MirrorPartition, StopFigures> drained = new HashMap<>();
 
+    /** At most one for each topic. They wait here, because the ledger keeps the JSON of every receipt that it has yet to write. */
+    private final Queue<Draft> queued = new ArrayDeque<>();
+
+    private long bytesInFlight;
     private boolean closed;
 
     private record Key(Uuid topicId, long stopId) {}
+
+    private record Draft(Receipt receipt, int groupBytes, Key key) {}
 
     /**
      * @param written a receipt of this topic is there now
@@ -75,7 +84,7 @@ final class Receipts {
         this.written = written;
     }
 
-    /** The receipt of the topic's last stop, or null. */
+    /** The receipt of the topic's last stop without its group offsets, or null. */
     Receipt of(LocalTopic topic) {
         Receipt receipt = latest.get(topic.name());
         boolean same = receipt != null
@@ -148,27 +157,48 @@ final class Receipts {
         }
         ends.find(topic, unconfirmed, found -> {
             figures.putAll(found);
-            syncs.groupOffsets(topic, groups -> attempt(receipt(topic, reports, figures, starts, groups), key, 1));
+            syncs.groupOffsets(topic, offsets -> {
+                ReceiptGroups groups = groups(offsets);
+                queued.add(new Draft(receipt(topic, reports, figures, starts, groups), groups.bytes(), key));
+                writeQueued();
+            });
         });
     }
 
-    private void attempt(Receipt draft, Key key, int attempt) {
+    private static ReceiptGroups groups(List<Row> offsets) {
+        return ReceiptGroups.of(offsets.stream()
+                .map(row -> new GroupReceipt(
+                        row.group(), row.at().partition(), row.offset(), row.ageMs(), row.difference()))
+                .toList());
+    }
+
+    private void writeQueued() {
+        while (!queued.isEmpty() && bytesInFlight < ReceiptGroups.BYTES_MAX) {
+            Draft draft = queued.remove();
+            bytesInFlight += draft.groupBytes();
+            attempt(draft, 1);
+        }
+    }
+
+    private void attempt(Draft draft, int attempt) {
         if (closed) {
             return;
         }
         mirror.onLoop(
-                mirror.ledger().add(draft),
+                mirror.ledger().add(draft.receipt()),
                 receipt -> {
                     Failpoint.reached("stop:after-receipt");
-                    inWork.remove(key);
-                    latest.put(draft.topic(), receipt);
-                    syncs.receiptWritten(draft.topic());
-                    written.accept(draft.topic());
+                    bytesInFlight -= draft.groupBytes();
+                    writeQueued();
+                    inWork.remove(draft.key());
+                    latest.put(draft.receipt().topic(), receipt.withoutGroups());
+                    syncs.receiptWritten(draft.receipt().topic());
+                    written.accept(draft.receipt().topic());
                 },
                 failure -> {
                     LOG.atWarn()
                             .addKeyValue("mirror", mirror.name())
-                            .addKeyValue("topic", draft.topic())
+                            .addKeyValue("topic", draft.receipt().topic())
                             .addKeyValue("reason", Texts.reason(failure))
                             .log("Failed to write the stop receipt; retrying");
                     long pause = RetryPolicy.backoffMs(
@@ -176,7 +206,7 @@ final class Receipts {
                             PAUSE_FIRST_MS,
                             PAUSE_MAX_MS,
                             mirror.executor().jitter());
-                    mirror.executor().after(pause, () -> attempt(draft, key, attempt + 1));
+                    mirror.executor().after(pause, () -> attempt(draft, attempt + 1));
                 });
     }
 
@@ -185,13 +215,8 @@ final class Receipts {
             List<StopReport> all,
             Map<MirrorPartition, StopFigures> figures,
             StartOffsets starts,
-            List<Row> offsets) {
+            ReceiptGroups groups) {
         List<PartitionReceipt> partitions = new ArrayList<>();
-        List<GroupReceipt> groups = offsets.stream()
-                .map(row -> new GroupReceipt(
-                        row.group(), row.at().partition(), row.offset(), row.ageMs(), row.difference()))
-                .sorted(Comparator.comparingInt(GroupReceipt::partition).thenComparing(GroupReceipt::group))
-                .toList();
         long stoppedAtMs = -1;
         for (StopReport each : all) {
             LastPosition position = each.position();
@@ -228,8 +253,9 @@ final class Receipts {
                 topic.permits().contains(Permit.DRAIN),
                 topic.permits().contains(Permit.FORCE),
                 partitions,
-                groups,
-                differences(topic, starts));
+                groups.rows(),
+                differences(topic, starts),
+                groups.omitted());
     }
 
     /** What a receipt written now would name. */

@@ -9,6 +9,7 @@ import org.apache.kafka.common.Uuid;
  * @param stopId metadata index of the record that asked for the stop
  * @param drained whether the stop waited until everything was copied
  * @param differences partitions, group offsets and configs that differ from the source's, or are not known to be equal
+ * @param groupsOmitted the number of rows that {@code groups} lacks; see {@link ReceiptGroups}
  */
 public record Receipt(
         String mirror,
@@ -21,7 +22,53 @@ public record Receipt(
         boolean forced,
         List<PartitionReceipt> partitions,
         List<GroupReceipt> groups,
-        List<String> differences) {
+        List<String> differences,
+        int groupsOmitted) {
+    /** A receipt that has a row for every group offset. */
+    public Receipt(
+            String mirror,
+            String topic,
+            Uuid topicId,
+            long stopId,
+            String sourceClusterId,
+            long stoppedAtMs,
+            boolean drained,
+            boolean forced,
+            List<PartitionReceipt> partitions,
+            List<GroupReceipt> groups,
+            List<String> differences) {
+        this(
+                mirror,
+                topic,
+                topicId,
+                stopId,
+                sourceClusterId,
+                stoppedAtMs,
+                drained,
+                forced,
+                partitions,
+                groups,
+                differences,
+                0);
+    }
+
+    /** The same receipt with all group offsets omitted, which is small enough to stay in memory. */
+    public Receipt withoutGroups() {
+        return new Receipt(
+                mirror,
+                topic,
+                topicId,
+                stopId,
+                sourceClusterId,
+                stoppedAtMs,
+                drained,
+                forced,
+                partitions,
+                List.of(),
+                differences,
+                groupsOmitted + groups.size());
+    }
+
     /** A receipt without differences. */
     public Receipt(
             String mirror,

@@ -6,6 +6,7 @@ import io.kagami.mirror.Windows;
 import io.kagami.mirror.core.GroupRules.There;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Node;
@@ -174,8 +175,9 @@ public final class SourceGroups {
             if (SHARE_GROUP.equalsIgnoreCase(group.groupType()) || SHARE_GROUP.equals(group.protocolType())) {
                 shareGroups.add(group.groupId());
             } else {
-                listed.get(node).add(group.groupId());
-                expected.add(group.groupId());
+                String id = LongNames.share(group.groupId());
+                listed.get(node).add(id);
+                expected.add(id);
             }
         }
     }
@@ -318,7 +320,8 @@ public final class SourceGroups {
         }
         resolved.add(group);
         switch (error) {
-            case NONE, GROUP_ID_NOT_FOUND -> found.put(group, new Offsets(new HashMap<>(), new HashMap<>()));
+            case NONE, GROUP_ID_NOT_FOUND ->
+                found.put(LongNames.share(group), new Offsets(new HashMap<>(), new HashMap<>()));
             case GROUP_AUTHORIZATION_FAILED -> reader.onDenied(group);
             default ->
                 problem("the offsets of group " + Printable.of(group) + " cannot be read from the source: "

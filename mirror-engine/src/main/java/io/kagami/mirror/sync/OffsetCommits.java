@@ -5,6 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.Windows;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -20,11 +21,17 @@ final class OffsetCommits {
     private static final Logger LOG = LoggerFactory.getLogger(OffsetCommits.class);
     private static final int OFFSETS_PER_COMMIT = 500;
     private static final int COMMITS_IN_FLIGHT = 500;
+    private static final int TEXT_BYTES_PER_COMMIT = 1 << 20;
 
     /** A commit covers one topic, so that its failure affects no other. */
     private record Target(String group, String topic) {}
 
-    private record Entry(String group, FencedOffset change, Consumer<Boolean> applied) {}
+    private record Entry(String group, FencedOffset change, Consumer<Boolean> applied) {
+        /** Each offset's record repeats the group ID. */
+        int textBytes() {
+            return LongNames.bytes(group) + LongNames.bytes(change.original().metadata());
+        }
+    }
 
     private final MirrorContext mirror;
     private final PartitionLeaders leaders;
@@ -44,7 +51,8 @@ final class OffsetCommits {
     /** @param failed gets the topic and the reason of each commit that fails */
     void run(BiConsumer<String, String> failed, Runnable done) {
         List<List<Entry>> commits = entries.values().stream()
-                .flatMap(all -> Windows.split(all, OFFSETS_PER_COMMIT).stream())
+                .flatMap(
+                        all -> Windows.split(all, OFFSETS_PER_COMMIT, TEXT_BYTES_PER_COMMIT, Entry::textBytes).stream())
                 .toList();
         Windows.run(commits, COMMITS_IN_FLIGHT, (commit, next) -> commit(commit, failed, next), done);
     }

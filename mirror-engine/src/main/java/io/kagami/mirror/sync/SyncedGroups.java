@@ -4,6 +4,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Windows;
 import io.kagami.mirror.core.SyncedOffset;
 import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.protocol.LongNames;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,10 @@ import org.apache.kafka.common.Uuid;
 /** The stored source offsets of a mirror's groups, indexed by topic, and their ages. Used on the mirror's loop only. */
 final class SyncedGroups {
     private static final int OFFSETS_PER_WRITE = 2000;
+
+    /** Each stored offset repeats its group ID. */
+    private static final int GROUP_BYTES_PER_WRITE = 1 << 20;
+
     private static final long NEVER = Long.MIN_VALUE;
 
     private final MirrorContext mirror;
@@ -66,7 +71,7 @@ final class SyncedGroups {
                 .filter(key -> !values.get(key).equals(get(key)))
                 .toList();
         Windows.run(
-                Windows.split(changed, OFFSETS_PER_WRITE),
+                Windows.split(changed, OFFSETS_PER_WRITE, GROUP_BYTES_PER_WRITE, key -> LongNames.bytes(key.group())),
                 1,
                 (keys, next) -> {
                     Map<SyncedOffsets.Key, Long> encoded = new HashMap<>();

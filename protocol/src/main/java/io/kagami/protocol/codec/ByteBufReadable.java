@@ -1,5 +1,6 @@
 package io.kagami.protocol.codec;
 
+import io.kagami.protocol.LongNames;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -68,6 +69,11 @@ public final class ByteBufReadable implements Readable {
             return "";
         }
         String text = buf.toString(buf.readerIndex(), length, StandardCharsets.UTF_8);
+        // Each invalid byte becomes a replacement character of three bytes, and such a string could be neither stored
+        // nor returned.
+        if (length > Short.MAX_VALUE / 3 && length <= Short.MAX_VALUE && LongNames.bytes(text) > Short.MAX_VALUE) {
+            throw new MalformedFrame("a string of " + length + " bytes is not valid UTF-8");
+        }
         buf.skipBytes(length);
         return text;
     }

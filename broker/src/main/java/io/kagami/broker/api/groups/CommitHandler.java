@@ -1,6 +1,7 @@
 package io.kagami.broker.api.groups;
 
 import io.kagami.broker.api.CoordinatorResponses;
+import io.kagami.broker.api.Repeats;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.core.cluster.ClusterImage;
@@ -171,14 +172,22 @@ public final class CommitHandler {
             return fetchOne(oneGroup(body), version, body.requireStable())
                     .thenApply(group -> oneGroup(group, body, version));
         }
-        List<CompletableFuture<OffsetFetchResponseGroup>> parts = body.groups().stream()
-                .map(group -> fetchOne(group, version, body.requireStable()).toCompletableFuture())
-                .toList();
+        List<CompletableFuture<OffsetFetchResponseGroup>> parts = new Repeats()
+                .limit(body.groups(), OffsetFetchRequestGroup::groupId).stream()
+                        .map(group ->
+                                fetchOne(group, version, body.requireStable()).toCompletableFuture())
+                        .toList();
         return CoordinatorResponses.join(parts).thenApply(all -> new OffsetFetchResponseData().setGroups(all));
     }
 
     private CompletionStage<OffsetFetchResponseGroup> fetchOne(
             OffsetFetchRequestGroup asked, short version, boolean stable) {
+        if (asked.topics() != null) {
+            Repeats repeats = new Repeats();
+            asked.topics()
+                    .forEach(topic -> topic.setPartitionIndexes(repeats.limit(
+                            topic.partitionIndexes(), partition -> List.of(topic.name(), topic.topicId(), partition))));
+        }
         ClusterImage image = cluster.image();
         boolean byId = version >= TOPIC_IDS_FROM;
         List<OffsetFetchResponseTopics> unknown = new ArrayList<>();

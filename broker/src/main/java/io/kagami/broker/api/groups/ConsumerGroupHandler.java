@@ -4,9 +4,11 @@ import static io.kagami.broker.api.groups.GroupHandler.atShard;
 import static io.kagami.broker.api.groups.GroupHandler.host;
 
 import io.kagami.broker.api.CoordinatorResponses;
+import io.kagami.broker.api.Repeats;
 import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.net.Session;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.acl.AclResource;
 import java.util.ArrayList;
@@ -54,7 +56,7 @@ public final class ConsumerGroupHandler {
     public CompletionStage<ApiMessage> describe(Request request, Session session) {
         ConsumerGroupDescribeRequestData body = (ConsumerGroupDescribeRequestData) request.body();
         List<CompletableFuture<DescribedGroup>> parts = new ArrayList<>();
-        for (String groupId : body.groupIds()) {
+        for (String groupId : Repeats.limit(body.groupIds())) {
             CompletionStage<DescribedGroup> part = groupId.isEmpty()
                     ? CompletableFuture.completedFuture(failed(groupId, Errors.INVALID_GROUP_ID))
                     : atShard(
@@ -64,7 +66,7 @@ public final class ConsumerGroupHandler {
                                 DescribedGroup found = shard.describeConsumerGroup(groupId);
                                 return found == null
                                         ? failed(groupId, Errors.GROUP_ID_NOT_FOUND)
-                                                .setErrorMessage("Group " + groupId
+                                                .setErrorMessage("Group " + Printable.shorten(groupId)
                                                         + (shard.describe(groupId) == null
                                                                 ? " not found."
                                                                 : " is not a consumer group."))

@@ -1,11 +1,13 @@
 package io.kagami.broker.api.groups;
 
 import io.kagami.broker.api.CoordinatorResponses;
+import io.kagami.broker.api.Repeats;
 import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.coordinator.ShardHost;
 import io.kagami.broker.coordinator.ShardUnavailable;
 import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.net.Session;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
 import java.util.ArrayList;
 import java.util.List;
@@ -151,7 +153,7 @@ public final class GroupHandler {
     public CompletionStage<ApiMessage> describe(Request request, Session session) {
         DescribeGroupsRequestData body = (DescribeGroupsRequestData) request.body();
         List<CompletableFuture<DescribedGroup>> parts = new ArrayList<>();
-        for (String groupId : body.groups()) {
+        for (String groupId : Repeats.limit(body.groups())) {
             CompletionStage<DescribedGroup> part = atShard(
                     groupId,
                     host -> host.read(DescribedGroup.class, shard -> {
@@ -181,8 +183,8 @@ public final class GroupHandler {
         return version < GROUP_ID_NOT_FOUND_FROM
                 ? group
                 : group.setErrorCode(Errors.GROUP_ID_NOT_FOUND.code())
-                        .setErrorMessage(
-                                "Group " + groupId + (ofConsumers ? " is not a classic group." : " not found."));
+                        .setErrorMessage("Group " + Printable.shorten(groupId)
+                                + (ofConsumers ? " is not a classic group." : " not found."));
     }
 
     /** Without access control everybody may do all there is to do with a group. */

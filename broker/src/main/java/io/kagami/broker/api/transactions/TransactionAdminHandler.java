@@ -3,6 +3,7 @@ package io.kagami.broker.api.transactions;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.kagami.broker.api.CoordinatorResponses;
+import io.kagami.broker.api.Repeats;
 import io.kagami.broker.coordinator.Marker;
 import io.kagami.broker.coordinator.TxnCoordinator;
 import io.kagami.broker.coordinator.TxnHost;
@@ -60,7 +61,7 @@ public final class TransactionAdminHandler {
     public CompletionStage<ApiMessage> describe(Request request, Session session) {
         DescribeTransactionsRequestData body = (DescribeTransactionsRequestData) request.body();
         List<CompletableFuture<DescribeTransactionsResponseData.TransactionState>> rows =
-                body.transactionalIds().stream()
+                Repeats.limit(body.transactionalIds()).stream()
                         .map(id -> transactions
                                 .find(id)
                                 .handle((found, failure) -> failure == null

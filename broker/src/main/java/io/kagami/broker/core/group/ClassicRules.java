@@ -70,7 +70,7 @@ final class ClassicRules {
         request.protocols().forEach(p -> protocols.add(new Protocol(p.name(), p.metadata())));
         int rebalanceMs = request.rebalanceTimeoutMs() < 0 ? request.sessionTimeoutMs() : request.rebalanceTimeoutMs();
         JoinAsk ask = new JoinAsk(token, request.sessionTimeoutMs(), rebalanceMs, protocols);
-        Errors bound = withinBounds(group, request.memberId(), protocols);
+        Errors bound = withinBounds(group, join, protocols);
         if (bound != Errors.NONE) {
             return refuseJoin(token, unknown ? "" : request.memberId(), bound, out);
         }
@@ -88,12 +88,14 @@ final class ClassicRules {
         return out.build();
     }
 
-    private Errors withinBounds(ClassicGroup group, String memberId, List<Protocol> protocols) {
+    private Errors withinBounds(ClassicGroup group, GroupShard.Join join, List<Protocol> protocols) {
+        String memberId = join.request().memberId();
         long bytes = Member.bytes(protocols);
         if (bytes > limits.memberBytesMax() || protocols.size() > PROTOCOLS_MAX) {
             return Errors.INVALID_REQUEST;
         }
-        if (group.bytesWithout(memberId) + bytes > limits.groupBytesMax()) {
+        if (group.bytesWithout(memberId) + bytes > limits.groupBytesMax()
+                || (group.member(memberId) == null && !namesFit(group, join))) {
             return Errors.GROUP_MAX_SIZE_REACHED;
         }
         boolean counted = group.member(memberId) != null || group.isPending(memberId);
@@ -101,6 +103,22 @@ final class ClassicRules {
                 ? group.joiningCount() + group.pendingCount()
                 : group.members().size() + group.pendingCount();
         return !counted && size >= limits.membersMax() ? Errors.GROUP_MAX_SIZE_REACHED : Errors.NONE;
+    }
+
+    /** A static member that returns takes the place of its predecessor. */
+    private static boolean namesFit(ClassicGroup group, GroupShard.Join join) {
+        String instanceId = join.request().groupInstanceId();
+        long characters = length(instanceId) + length(join.clientId());
+        for (Member member : group.members()) {
+            if (instanceId == null || !instanceId.equals(member.instanceId())) {
+                characters += length(member.instanceId()) + length(member.clientId());
+            }
+        }
+        return characters <= RecordSizes.MEMBER_NAMES_CHARACTERS_MAX;
+    }
+
+    private static int length(String nameOrNull) {
+        return nameOrNull == null ? 0 : nameOrNull.length();
     }
 
     private void joinUnknown(ClassicGroup group, GroupShard.Join join, JoinAsk ask, Outcome.Builder out) {

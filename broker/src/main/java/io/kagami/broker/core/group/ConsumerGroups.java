@@ -6,6 +6,7 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.Membership;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Step;
 import io.kagami.broker.core.group.Deadlines.Kind;
 import io.kagami.broker.core.group.GroupRecord.Metadata;
+import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -156,7 +157,8 @@ final class ConsumerGroups {
         }
         ClassicGroup other = classic.get(groupId);
         if (!joining) {
-            throw new GroupRefusal(Errors.GROUP_ID_NOT_FOUND, "There is no consumer group " + groupId + ".");
+            throw new GroupRefusal(
+                    Errors.GROUP_ID_NOT_FOUND, "There is no consumer group " + Printable.shorten(groupId) + ".");
         }
         if (other != null && other.phase() != GroupPhase.EMPTY) {
             return migration.toConsumer(other);
@@ -176,6 +178,21 @@ final class ConsumerGroups {
                     "The group has " + rules.limits().membersMax()
                             + " members already, which is the most it may have.");
         }
+        if (!known && !idsFit(group, memberId)) {
+            throw new GroupRefusal(
+                    Errors.GROUP_MAX_SIZE_REACHED,
+                    "The group ID and the member IDs would take more than " + RecordSizes.MEMBER_NAMES_CHARACTERS_MAX
+                            + " characters in the group's assignment. Use shorter IDs.");
+        }
+    }
+
+    /** Each member's record has both IDs in its key. */
+    private static boolean idsFit(ConsumerGroup group, String newMemberId) {
+        long characters = (group.members().size() + 1L) * group.groupId().length() + newMemberId.length();
+        for (Seat member : group.members()) {
+            characters += member.memberId().length();
+        }
+        return characters <= RecordSizes.MEMBER_NAMES_CHARACTERS_MAX;
     }
 
     private static Seat dynamic(
@@ -210,25 +227,29 @@ final class ConsumerGroups {
         if (!seat.isClassic() && seat.holding().epoch() != Holding.AWAY) {
             throw new GroupRefusal(
                     Errors.UNRELEASED_INSTANCE_ID,
-                    "The instance id " + request.instanceId() + " is in use by member " + seat.memberId() + ".");
+                    "The instance id " + Printable.shorten(request.instanceId()) + " is in use by member "
+                            + Printable.shorten(seat.memberId()) + ".");
         }
         draft.replace(seat, memberId);
         return draft.group().member(memberId);
     }
 
     static GroupRefusal unknown(String memberId) {
-        return new GroupRefusal(Errors.UNKNOWN_MEMBER_ID, "The group has no member " + memberId + ".");
+        return new GroupRefusal(
+                Errors.UNKNOWN_MEMBER_ID, "The group has no member " + Printable.shorten(memberId) + ".");
     }
 
     static void checkInstance(Seat seat, String memberId, String instanceId) {
         if (seat == null) {
             throw new GroupRefusal(
-                    Errors.UNKNOWN_MEMBER_ID, "The group has no member with instance id " + instanceId + ".");
+                    Errors.UNKNOWN_MEMBER_ID,
+                    "The group has no member with instance id " + Printable.shorten(instanceId) + ".");
         }
         if (!seat.memberId().equals(memberId)) {
             throw new GroupRefusal(
                     Errors.FENCED_INSTANCE_ID,
-                    "The instance id " + instanceId + " belongs to member " + seat.memberId() + " now.");
+                    "The instance id " + Printable.shorten(instanceId) + " belongs to member "
+                            + Printable.shorten(seat.memberId()) + " now.");
         }
     }
 

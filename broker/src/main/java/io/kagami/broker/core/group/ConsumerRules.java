@@ -17,6 +17,7 @@ import io.kagami.broker.core.group.assign.Assignor;
 import io.kagami.broker.core.group.assign.Assignor.Subscriber;
 import io.kagami.log.core.Pause;
 import io.kagami.mirror.core.RegexShape;
+import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -36,6 +37,9 @@ import org.apache.kafka.common.protocol.Errors;
  * target, and each member is led to its target. All of it happens in a {@link GroupDraft}.
  */
 final class ConsumerRules {
+    /** The parser's message quotes the expression. */
+    private static final int ERROR_CHARACTERS_MAX = 2_000;
+
     /** Between two looks through all topics for the regular expressions of one group. */
     private static final long REGEX_INTERVAL_MS = 2_000;
 
@@ -152,7 +156,8 @@ final class ConsumerRules {
             return RegexShape.compile(regex, 0);
         } catch (PatternSyntaxException e) {
             throw new GroupRefusal(
-                    Errors.INVALID_REGULAR_EXPRESSION, "The regular expression is not valid: " + e.getMessage());
+                    Errors.INVALID_REGULAR_EXPRESSION,
+                    "The regular expression is not valid: " + Printable.shorten(e.getMessage(), ERROR_CHARACTERS_MAX));
         }
     }
 

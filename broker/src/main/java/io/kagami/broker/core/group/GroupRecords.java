@@ -5,6 +5,7 @@ import io.kagami.broker.core.group.GroupRecord.Generation;
 import io.kagami.broker.core.group.GroupRecord.Metadata;
 import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.group.GroupRecord.StoredMember;
+import io.kagami.protocol.LongNames;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,7 +72,7 @@ public final class GroupRecords {
         short version = in.int16();
         if (version == 0 || version == OFFSET_KEY) {
             return Optional.of(new Offset(
-                    in.string(false),
+                    LongNames.share(in.string(false)),
                     in.string(false),
                     in.int32(),
                     value == null ? null : commit(new ByteReader(value))));

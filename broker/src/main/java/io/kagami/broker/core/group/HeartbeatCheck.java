@@ -2,6 +2,7 @@ package io.kagami.broker.core.group;
 
 import io.kagami.broker.core.group.ConsumerGroupRecord.Holding;
 import io.kagami.broker.core.group.assign.Assignor;
+import io.kagami.protocol.Printable;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.protocol.Errors;
@@ -37,7 +38,7 @@ final class HeartbeatCheck {
         if (request.serverAssignor() != null && limits.assignor(request.serverAssignor()) == null) {
             throw new GroupRefusal(
                     Errors.UNSUPPORTED_ASSIGNOR,
-                    "ServerAssignor " + request.serverAssignor() + " is not supported, only "
+                    "ServerAssignor " + Printable.shorten(request.serverAssignor()) + " is not supported, only "
                             + limits.assignors().stream()
                                     .map(Assignor::kafkaName)
                                     .collect(Collectors.joining(", "))

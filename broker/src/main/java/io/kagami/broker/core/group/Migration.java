@@ -13,6 +13,7 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.TargetStamp;
 import io.kagami.broker.core.group.GroupRecord.Generation;
 import io.kagami.broker.core.group.GroupRecord.Metadata;
 import io.kagami.broker.core.group.GroupRecord.StoredMember;
+import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -85,7 +86,7 @@ final class Migration {
     private static GroupRefusal stays(String groupId, String why) {
         return new GroupRefusal(
                 Errors.GROUP_ID_NOT_FOUND,
-                "Group " + groupId + " is a classic group with members and stays one: " + why + ".");
+                "Group " + Printable.shorten(groupId) + " is a classic group with members and stays one: " + why + ".");
     }
 
     private static Map<Uuid, Map<Integer, Integer>> since(int epoch, Map<Uuid, Set<Integer>> partitions) {

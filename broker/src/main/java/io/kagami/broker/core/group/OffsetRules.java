@@ -106,12 +106,15 @@ final class OffsetRules {
 
     private Outcome store(long token, OffsetCommitRequestData request, Errors error, Outcome.Builder out, long nowMs) {
         OffsetCommitResponseData reply = new OffsetCommitResponseData();
+        Errors refusal = error == Errors.NONE && !RecordSizes.fitsInOneBatch(request)
+                ? Errors.INVALID_COMMIT_OFFSET_SIZE
+                : error;
         for (OffsetCommitRequestTopic topic : request.topics()) {
             OffsetCommitResponseTopic answered =
                     new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
             reply.topics().add(answered);
             for (OffsetCommitRequestPartition partition : topic.partitions()) {
-                Errors own = error != Errors.NONE ? error : mayStore(partition);
+                Errors own = refusal != Errors.NONE ? refusal : mayStore(partition);
                 answered.partitions()
                         .add(new OffsetCommitResponsePartition()
                                 .setPartitionIndex(partition.partitionIndex())
@@ -266,6 +269,7 @@ final class OffsetRules {
     Outcome delete(long token, OffsetDeleteRequestData request, long nowMs) {
         Outcome.Builder out = new Outcome.Builder(request.groupId(), nowMs);
         OffsetDeleteResponseData reply = new OffsetDeleteResponseData();
+        Set<GroupRecord> tombstones = new LinkedHashSet<>();
         ClassicGroup group = groups.get(request.groupId());
         ConsumerGroup modern = consumers.get(request.groupId());
         Errors error = request.groupId().isEmpty()
@@ -286,11 +290,12 @@ final class OffsetRules {
                 boolean committed =
                         group != null && group.offsets().get(topic.name(), partition.partitionIndex()) != null;
                 if (!inUse && (committed || open.has(request.groupId(), topic.name(), partition.partitionIndex()))) {
-                    out.append(new Offset(request.groupId(), topic.name(), partition.partitionIndex(), null));
+                    tombstones.add(new Offset(request.groupId(), topic.name(), partition.partitionIndex(), null));
                 }
             }
             reply.topics().add(row);
         }
+        tombstones.forEach(out::append);
         return out.reply(token, reply).build();
     }
 

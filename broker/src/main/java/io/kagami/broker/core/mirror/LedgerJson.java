@@ -111,6 +111,9 @@ public final class LedgerJson {
                 "partitions",
                 receipt.partitions().stream().map(LedgerJson::partition).toList());
         map.put("groups", receipt.groups().stream().map(LedgerJson::group).toList());
+        if (receipt.groupsOmitted() > 0) {
+            map.put("groupsOmitted", receipt.groupsOmitted());
+        }
         if (!receipt.differences().isEmpty()) {
             map.put("differences", receipt.differences());
         }
@@ -223,7 +226,8 @@ public final class LedgerJson {
                                         g.number("offset"),
                                         g.number("ageMs"),
                                         g.has("difference") ? GroupDifference.valueOf(g.text("difference")) : null)),
-                        in.texts("differences")));
+                        in.texts("differences"),
+                        in.has("groupsOmitted") ? in.integer("groupsOmitted") : 0));
     }
 
     private static PartitionReceipt readPartition(Fields in) {

@@ -3,6 +3,7 @@ package io.kagami.broker.core.mirror;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
+import io.kagami.protocol.LongNames;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -80,7 +81,20 @@ public final class StateTable {
     public final class Batch {
         private final Map<StoreKey, Object> changed = new LinkedHashMap<>();
 
+        private long groupBytes;
+
         private Batch() {}
+
+        /** The size of the group IDs in the keys, which are the only long texts that a client chooses. */
+        public long groupBytes() {
+            return groupBytes;
+        }
+
+        private void count(StoreKey key) {
+            if (key instanceof StoreKey.OfSynced of) {
+                groupBytes += LongNames.bytes(of.group());
+            }
+        }
 
         /**
          * @param leaderEpoch local leader epoch of the writer
@@ -140,6 +154,7 @@ public final class StateTable {
         /** The last one counts. */
         public void put(StoreKey.OfSynced key, long offset) {
             changed.put(key, offset);
+            count(key);
         }
 
         /** Keeps a value that this batch has written. */
@@ -156,6 +171,7 @@ public final class StateTable {
                     || cuts.containsKey(key);
             if (known || changed.containsKey(key)) {
                 changed.put(key, null);
+                count(key);
             }
         }
 

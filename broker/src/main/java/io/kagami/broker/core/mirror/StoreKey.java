@@ -24,7 +24,11 @@ public sealed interface StoreKey {
      *
      * @param incarnation as of a state
      */
-    record OfSynced(String mirror, String group, Uuid topicId, long incarnation, int partition) implements StoreKey {}
+    record OfSynced(String mirror, String group, Uuid topicId, long incarnation, int partition) implements StoreKey {
+        public OfSynced withGroup(String other) {
+            return new OfSynced(mirror, other, topicId, incarnation, partition);
+        }
+    }
 
     /**
      * Cuts of the partition's log.

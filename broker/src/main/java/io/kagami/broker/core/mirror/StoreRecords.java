@@ -6,6 +6,7 @@ import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.LongNames;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.function.Function;
@@ -110,7 +111,8 @@ public final class StoreRecords {
             return switch (type) {
                 case STATE -> new StoreKey.OfState(in.string(), in.uuid(), in.int64(), in.int32());
                 case POSITION -> new StoreKey.OfPosition(in.string(), in.uuid(), in.int32());
-                case SYNCED -> new StoreKey.OfSynced(in.string(), in.string(), in.uuid(), in.int64(), in.int32());
+                case SYNCED ->
+                    new StoreKey.OfSynced(in.string(), LongNames.share(in.string()), in.uuid(), in.int64(), in.int32());
                 case CUTS -> new StoreKey.OfCuts(in.uuid(), in.int64(), in.int32());
                 default ->
                     throw new IllegalStateException("unknown type of mirror record: " + type
