@@ -137,13 +137,20 @@ class LongNamesIT {
                 "long-names",
                 HEAP,
                 Map.of(
-                        "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-                        "allow.everyone.if.no.acl.found", "true",
-                        "metrics.per.partition.enable", "true",
-                        "sasl.enabled.mechanisms", "OAUTHBEARER",
-                        "sasl.oauthbearer.jwks.endpoint.url", tokens.jwksUrl(),
-                        "sasl.oauthbearer.expected.audience", TokenServer.AUDIENCE,
-                        "sasl.oauthbearer.expected.issuer", TokenServer.ISSUER));
+                        "authorizer.class.name",
+                        "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                        "super.users",
+                        "User:ANONYMOUS;User:" + PRINCIPAL,
+                        "metrics.per.partition.enable",
+                        "true",
+                        "sasl.enabled.mechanisms",
+                        "OAUTHBEARER",
+                        "sasl.oauthbearer.jwks.endpoint.url",
+                        tokens.jwksUrl(),
+                        "sasl.oauthbearer.expected.audience",
+                        TokenServer.AUDIENCE,
+                        "sasl.oauthbearer.expected.issuer",
+                        TokenServer.ISSUER));
         kagami.configure("listeners", "PLAINTEXT://" + kagami.bootstrap() + ",SASL_PLAINTEXT://" + secured);
         kagami.start();
         tokenFile = Files.writeString(kagami.dir().resolve("token"), tokens.issue(PRINCIPAL));

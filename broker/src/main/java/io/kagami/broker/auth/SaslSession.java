@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.net.CloseConnection;
 import io.kagami.broker.net.Session;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.codec.FrameDecoder;
 import io.kagami.protocol.security.ServerMechanism;
@@ -159,7 +160,8 @@ final class SaslSession implements BiFunction<Request, Session, CompletionStage<
             return rejectCredentials(((SaslAttempt.Rejected) step).reason());
         }
         if (loggedIn && !complete.user().equals(session.user())) {
-            return rejectCredentials("re-authentication cannot change the principal " + session.principal());
+            return rejectCredentials(
+                    "re-authentication cannot change the principal " + Printable.shorten(session.principal()));
         }
         open(complete);
         return completedFuture(success(complete.token()).setSessionLifetimeMs(lifetimeMs));

@@ -440,7 +440,9 @@ class StoresTest {
         assertThat(states.groupKeys("m").stream()
                         .allMatch(key -> states.last("m", key).orElseThrow() == 5))
                 .isTrue();
-        get(cluster.deleteTopic(ID));
+        get(cluster.setDesired("m", List.of("t"), Desired.STOPPED, Set.of()));
+        Releases.of(cluster, "t");
+        get(cluster.deleteMirror("m"));
         Awaitility.await()
                 .until(() -> batches(InternalTopic.STATE).stream()
                                 .mapToLong(batch -> batch.lastOffset() - batch.baseOffset() + 1)

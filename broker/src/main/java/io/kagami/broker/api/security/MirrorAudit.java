@@ -19,11 +19,13 @@ import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.Request;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
@@ -33,6 +35,12 @@ import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Audits each request that changes a mirror, with its result. Config values are left out, because they include secrets. */
 public final class MirrorAudit implements Handler {
+    /** A request can name any number of topics or mirrors that do not exist. Successes are bounded by those that do. */
+    static final int FAILURES_MAX = 1000;
+
+    static final int OPTIONS_MAX = 100;
+    private static final String OMITTED = "omitted";
+
     private final Handler next;
     private final AuditLog audit;
 
@@ -48,9 +56,29 @@ public final class MirrorAudit implements Handler {
         String event = event(body);
         return event == null
                 ? handled
-                : handled.thenCompose(
-                        response -> audit.recordAll(event, AuditLog.Actor.of(session), details(body, response))
-                                .thenApply(written -> response));
+                : handled.thenCompose(response -> audit.recordAll(
+                                event, AuditLog.Actor.of(session), limitFailedLines(details(body, response)))
+                        .thenApply(written -> response));
+    }
+
+    private static List<Map<String, Object>> limitFailedLines(List<Map<String, Object>> lines) {
+        List<Map<String, Object>> kept =
+                limitFailures(lines, line -> !MirrorError.nameOf((short) 0).equals(line.get("error")));
+        if (kept.size() < lines.size()) {
+            kept.get(kept.size() - 1).put(OMITTED, lines.size() - kept.size());
+        }
+        return kept;
+    }
+
+    private static <T> List<T> limitFailures(List<T> results, Predicate<T> failed) {
+        List<T> kept = new ArrayList<>();
+        int failures = 0;
+        for (T result : results) {
+            if (!failed.test(result) || ++failures <= FAILURES_MAX) {
+                kept.add(result);
+            }
+        }
+        return kept;
     }
 
     /** Null for a request that is never audited. */
@@ -135,16 +163,26 @@ public final class MirrorAudit implements Handler {
         }
         MirrorTopicsRequest command = (MirrorTopicsRequest) request;
         Map<String, String> topics = new TreeMap<>();
-        outcome.topics().forEach(topic -> topics.put(topic.topic(), MirrorError.nameOf(topic.errorCode())));
+        var results = limitFailures(outcome.topics(), topic -> topic.errorCode() != 0);
+        results.forEach(topic -> topics.put(topic.topic(), MirrorError.nameOf(topic.errorCode())));
         Map<String, Object> details = result(command.mirror(), outcome.errorCode());
-        details.putAll(Map.of("topics", topics, "options", command.options()));
+        List<String> options =
+                command.options().stream().distinct().limit(OPTIONS_MAX).toList();
+        details.putAll(Map.of("topics", topics, "options", options));
+        int omitted =
+                outcome.topics().size() - results.size() + command.options().size() - options.size();
+        if (omitted > 0) {
+            details.put(OMITTED, omitted);
+        }
         return command.options().contains(Permit.DRY_RUN.option()) ? List.of() : List.of(details);
     }
 
     /** Lists only known keys: an unknown one may be a fragment of a misquoted secret. */
     private static Map<String, Object> configChange(String mirror, short errorCode, Stream<String> keys) {
         Map<String, Object> details = result(mirror, errorCode);
-        details.put("keys", keys.filter(MirrorKey.allNames()::contains).sorted().toList());
+        details.put(
+                "keys",
+                keys.filter(MirrorKey.allNames()::contains).distinct().sorted().toList());
         return details;
     }
 

@@ -108,7 +108,7 @@ final class ClassicRules {
     /** A static member that returns takes the place of its predecessor. */
     private static boolean namesFit(ClassicGroup group, GroupShard.Join join) {
         String instanceId = join.request().groupInstanceId();
-        long characters = length(instanceId) + length(join.clientId());
+        long characters = (long) length(instanceId) + length(join.clientId());
         for (Member member : group.members()) {
             if (instanceId == null || !instanceId.equals(member.instanceId())) {
                 characters += length(member.instanceId()) + length(member.clientId());
