@@ -169,7 +169,7 @@ enum BrokerKey {
             "false",
             bool(),
             Update.READ_ONLY,
-            "Allows a PLAINTEXT listener, or SASL/PLAIN without TLS, on a non-loopback address."),
+            "Allows a PLAINTEXT listener, SASL/PLAIN without TLS, or an SSL controller listener without required client certificates, on a non-loopback address."),
     AUTHORIZER(
             "authorizer.class.name",
             "",
