@@ -7,6 +7,7 @@ import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityFault;
+import io.kagami.protocol.security.SecurityKeys;
 import io.kagami.protocol.security.SecurityPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,8 +15,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
@@ -134,11 +137,81 @@ class ConfigAdmissionTest {
         "bootstrap.servers, 127.0.0.1:2",
         "security.protocol, SASL_PLAINTEXT",
         "sasl.mechanism, plain",
+        "sasl.mechanism, SCRAM-SHA-256",
+        "ssl.endpoint.identification.algorithm, ''",
+        "ssl.enabled.protocols, TLSv1.2",
+        "ssl.trustmanager.algorithm, SunX509",
+        "sasl.login.callback.handler.class, org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler",
         TOKEN_URL + ", http://127.0.0.1:1/token"
     })
     void redirectingSecretsRequiresThemAgain(String key, String value) {
         assertThatThrownBy(() -> alter(Map.of(key, value))).hasMessageContainingAll(key, "secrets again", JAAS);
         assertThat(alter(Map.of(key, value, JAAS, SCRAM)).changes()).containsEntry(key, value);
+    }
+
+    @Test
+    void valuesAreComparedAsTheClientParsesThem() {
+        assertThatThrownBy(() -> alter(Map.of("sasl.mechanism", "\1PLAIN"))).isInstanceOf(Refused.class);
+        Map<String, String> equivalent = Map.of(
+                "bootstrap.servers", "127.0.0.1:01, 127.0.0.1:1",
+                "security.protocol", " SASL_SSL",
+                "sasl.mechanism", "\1scram-sha-512",
+                "ssl.endpoint.identification.algorithm", "HTTPS",
+                "ssl.cipher.suites", " ",
+                "sasl.login.read.timeout.ms", "9000");
+        assertThat(alter(equivalent).changes()).containsAllEntriesOf(equivalent);
+    }
+
+    @Test
+    void oneSecretIsRotatedAloneButJaasTrustOptionsNeedTheOthers() {
+        String clientSecret = "sasl.oauthbearer.client.credentials.client.secret";
+        stored = applied(
+                stored,
+                alter(Map.of("sasl.mechanism", "OAUTHBEARER", JAAS, OAUTH + "scope=\"a\";", clientSecret, SECRET)));
+
+        assertThat(credentials.decrypt("m", alter(Map.of(clientSecret, "new")).changes()))
+                .containsEntry(clientSecret, "new");
+        assertThat(alter(Map.of(JAAS, OAUTH + " scope=a ;")).changes())
+                .containsEntry(clientSecret, stored.get(clientSecret));
+        String otherTrust = OAUTH + "scope=\"a\" ssl.truststore.certificates=\"other\";";
+        assertThatThrownBy(() -> alter(Map.of(JAAS, otherTrust))).isInstanceOf(Refused.class);
+        assertThat(credentials.decrypt(
+                        "m",
+                        alter(Map.of(JAAS, otherTrust, clientSecret, "own")).changes()))
+                .containsEntry(JAAS, otherTrust);
+    }
+
+    @Test
+    void changesThatTwoNodesAdmitAtOnceDoNotCombine() {
+        String own = SCRAM.replace(SECRET, "own");
+        ConfigAdmission.Admitted redirection = alter(
+                Map.of("bootstrap.servers", "127.0.0.1:2", "ssl.endpoint.identification.algorithm", "", JAAS, own));
+        ConfigAdmission.Admitted rotation = alter(Map.of(JAAS, SCRAM));
+
+        assertThat(credentials.decrypt("m", applied(applied(stored, redirection), rotation)))
+                .isEqualTo(credentials.decrypt("m", stored));
+        assertThat(credentials.decrypt("m", applied(applied(stored, rotation), redirection)))
+                .containsEntry(JAAS, own);
+    }
+
+    private static Map<String, String> applied(Map<String, String> before, ConfigAdmission.Admitted admitted) {
+        Map<String, String> after = new HashMap<>(before);
+        after.putAll(admitted.changes());
+        after.values().removeIf(Objects::isNull);
+        return after;
+    }
+
+    @Test
+    void aCiphertextInARequestIsReadBackAsItWasGivenUnderEveryKey() {
+        for (String key : MirrorKey.allNames()) {
+            String secret = SecurityKeys.EMBEDDED + SECRET;
+            String ciphertext = credentials.encrypt("m", Map.of(key, secret)).get(key);
+            for (String value : List.of(ciphertext, " " + ciphertext, stored.get(JAAS), "aes-gcm:")) {
+                Map<String, String> requested = Map.of(key, value);
+                assertThat(credentials.decrypt("m", credentials.encrypt("m", requested)))
+                        .isEqualTo(requested);
+            }
+        }
     }
 
     @ParameterizedTest

@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** An OAuth server on 127.0.0.1 with the client credentials grant and a JWKS endpoint. A client's secret is its {@link Canary#password}. */
 public final class TokenServer implements AutoCloseable {
@@ -25,14 +26,19 @@ public final class TokenServer implements AutoCloseable {
     /** The client whose tokens expire after a few seconds. All other tokens last an hour. */
     public static final String SHORT_LIVED_CLIENT = "short-lived";
 
-    private final KeyPair keys = CertificateAuthority.newKeys();
+    private record SigningKey(int id, KeyPair pair) {}
+
+    private volatile SigningKey key = new SigningKey(1, CertificateAuthority.newKeys());
+    private volatile int shortLifetimeSeconds = 10;
+    private volatile boolean jwksAvailable = true;
+    private final AtomicInteger jwksRequests = new AtomicInteger();
     private final Map<String, Integer> issued = new ConcurrentHashMap<>();
     private final HttpServer server;
 
     public TokenServer() throws IOException, GeneralSecurityException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.free()), 0);
         server.createContext("/token", this::grant);
-        server.createContext("/jwks", exchange -> respond(exchange, 200, jwks()));
+        server.createContext("/jwks", this::publishKeys);
         server.start();
     }
 
@@ -48,21 +54,45 @@ public final class TokenServer implements AutoCloseable {
         return issued.getOrDefault(client, 0);
     }
 
+    public int jwksRequests() {
+        return jwksRequests.get();
+    }
+
+    /** Signs later tokens with a new key under a new key ID, and withdraws the previous key from the JWKS. */
+    public void rotateKey() throws GeneralSecurityException {
+        key = new SigningKey(key.id() + 1, CertificateAuthority.newKeys());
+    }
+
+    public void setJwksAvailable(boolean available) {
+        jwksAvailable = available;
+    }
+
+    /** Applies to {@link #SHORT_LIVED_CLIENT}. */
+    public void setShortLifetime(int seconds) {
+        shortLifetimeSeconds = seconds;
+    }
+
     /** Returns a signed JWT whose subject is the client. */
     public String issue(String client) {
+        return issue(client, client.equals(SHORT_LIVED_CLIENT) ? shortLifetimeSeconds : 3_600);
+    }
+
+    /** A negative lifetime gives a token that has expired. */
+    public String issue(String client, int lifetimeSeconds) {
+        SigningKey current = key;
         long now = Instant.now().getEpochSecond();
-        long expiry = now + (client.equals(SHORT_LIVED_CLIENT) ? 10 : 3_600);
-        String header = "{\"alg\":\"RS256\",\"kid\":\"1\"}";
+        long expiry = now + lifetimeSeconds;
+        String header = "{\"alg\":\"RS256\",\"kid\":\"" + current.id() + "\"}";
         String claims = "{\"sub\":\"%s\",\"aud\":\"%s\",\"iss\":\"%s\",\"iat\":%d,\"exp\":%d}"
                 .formatted(client, AUDIENCE, ISSUER, now, expiry);
         String content = base64(header.getBytes(UTF_8)) + "." + base64(claims.getBytes(UTF_8));
-        String token = content + "." + base64(sign(content));
+        String token = content + "." + base64(sign(content, current.pair()));
         Canary.track(token.getBytes(UTF_8));
         issued.merge(client, 1, Integer::sum);
         return token;
     }
 
-    private byte[] sign(String content) {
+    private static byte[] sign(String content, KeyPair keys) {
         try {
             Signature signature = Signature.getInstance("SHA256withRSA");
             signature.initSign(keys.getPrivate());
@@ -84,12 +114,20 @@ public final class TokenServer implements AutoCloseable {
         }
     }
 
-    private String jwks() {
-        RSAPublicKey key = (RSAPublicKey) keys.getPublic();
-        return "{\"keys\":[{\"kty\":\"RSA\",\"kid\":\"1\",\"n\":\"%s\",\"e\":\"%s\"}]}"
+    private void publishKeys(HttpExchange exchange) throws IOException {
+        jwksRequests.incrementAndGet();
+        boolean available = jwksAvailable;
+        respond(exchange, available ? 200 : 503, available ? jwks() : "{}");
+    }
+
+    public String jwks() {
+        SigningKey current = key;
+        RSAPublicKey published = (RSAPublicKey) current.pair().getPublic();
+        return "{\"keys\":[{\"kty\":\"RSA\",\"kid\":\"%d\",\"n\":\"%s\",\"e\":\"%s\"}]}"
                 .formatted(
-                        base64(key.getModulus().toByteArray()),
-                        base64(key.getPublicExponent().toByteArray()));
+                        current.id(),
+                        base64(published.getModulus().toByteArray()),
+                        base64(published.getPublicExponent().toByteArray()));
     }
 
     private String url(String path) {
