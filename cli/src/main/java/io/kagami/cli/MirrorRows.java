@@ -264,7 +264,9 @@ final class MirrorRows {
                 remarks.add("sync of " + sync.name() + ": " + oneLine(sync.errorMessage()));
             }
             sync.notes().stream()
-                    .filter(note -> sync.state().equals(HELD) || note.startsWith("differs: "))
+                    .filter(note -> sync.state().equals(HELD)
+                            || note.startsWith("differs: ")
+                            || note.startsWith(MirrorSync.WARNING))
                     .filter(note -> mirror.sourceStatus() == null
                             || !mirror.sourceStatus().contains(note))
                     .forEach(note -> remarks.add("sync of " + sync.name() + ": " + oneLine(note)));

@@ -53,6 +53,7 @@ class LayeringTest {
                     "",
                     ".credentials",
                     ".ports",
+                    ".core.acl",
                     ".core")
             .map(ENGINE::concat)
             .toList();

@@ -463,6 +463,9 @@ public final class MirrorMessages {
             String name, String state, String errorMessage, long lastSuccessAgoMs, List<String> notes) {
         /** The name of an entry that is no sync: its error names the hung disks of the destination. */
         public static final String HUNG_DISKS = "hung-disks";
+
+        /** Begins a note about something that may be intended. */
+        public static final String WARNING = "warning: ";
     }
 
     /**

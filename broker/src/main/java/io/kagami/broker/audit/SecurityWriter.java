@@ -2,6 +2,7 @@ package io.kagami.broker.audit;
 
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.AclTable;
+import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.AclsChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.CredentialsChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.QuotasChanged;
@@ -26,6 +27,10 @@ public final class SecurityWriter {
     public SecurityWriter(Cluster cluster, AuditLog audit) {
         this.cluster = cluster;
         this.audit = audit;
+    }
+
+    public ClusterImage image() {
+        return cluster.image();
     }
 
     public SecurityState state() {

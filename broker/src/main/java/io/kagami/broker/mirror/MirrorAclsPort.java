@@ -2,14 +2,18 @@ package io.kagami.broker.mirror;
 
 import io.kagami.broker.audit.AuditLog;
 import io.kagami.broker.audit.SecurityWriter;
+import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.AclsChanged;
+import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.security.Authorizer;
+import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.core.acl.AclPlan;
+import io.kagami.mirror.core.acl.DestinationAcls;
 import io.kagami.mirror.ports.LocalAcls;
-import io.kagami.protocol.acl.Acl;
-import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
@@ -21,23 +25,31 @@ public record MirrorAclsPort(SecurityWriter security, Optional<Authorizer> autho
     }
 
     @Override
-    public boolean isSuperUser(String principal) {
-        return authorizer.isPresent() && authorizer.get().superUsers().contains(principal);
+    public DestinationAcls snapshot() {
+        return snapshot(security.image(), authorizer.orElseThrow());
+    }
+
+    static DestinationAcls snapshot(ClusterImage image, Authorizer rules) {
+        NavigableMap<String, DestinationAcls.Topic> topics = new TreeMap<>();
+        image.topics().values().stream()
+                .filter(topic -> topic.mirror() != null || !OwnTopics.contains(topic.name()))
+                .forEach(
+                        topic -> topics.put(topic.name(), new DestinationAcls.Topic(topic.mirror(), topic.mirrored())));
+        return new DestinationAcls(
+                rules.superUsers(),
+                rules.allowIfNoAcl(),
+                image.security().acls().owners(),
+                topics,
+                image.mirrors().values().stream()
+                        .filter(mirror -> mirror.sourceClusterId() != null)
+                        .collect(Collectors.toMap(MirrorSpec::name, MirrorSpec::sourceClusterId)));
     }
 
     @Override
-    public Set<Acl> all() {
-        return security.state().acls().stream().collect(Collectors.toSet());
-    }
-
-    @Override
-    public Set<Acl> ownedBy(String mirror) {
-        return security.state().acls().ownedBy(mirror);
-    }
-
-    @Override
-    public CompletionStage<Void> alter(String mirror, List<Acl> added, List<Acl> removed) {
-        return security.alterAcls(AuditLog.Actor.local("Mirror:" + mirror), new AclsChanged(mirror, added, removed));
+    public CompletionStage<Void> alter(String mirror, AclPlan.Change change) {
+        return security.alterAcls(
+                AuditLog.Actor.local("Mirror:" + mirror),
+                new AclsChanged(change.owner(), change.added(), change.removed()));
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.mirror.status.TruncationPreview.Range;
+import io.kagami.mirror.sync.AclGate;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ final class ExistingTopicCheck {
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final Previewer previewer;
+    private final AclGate acls;
     private final ClusterMetadata.Topic topic;
     private final LocalTopic destination;
     private final Set<Permit> permits;
@@ -47,6 +49,7 @@ final class ExistingTopicCheck {
             MirrorContext mirror,
             SourceCluster source,
             Previewer previewer,
+            AclGate acls,
             ClusterMetadata.Topic topic,
             LocalTopic destination,
             Set<Permit> permits,
@@ -54,6 +57,7 @@ final class ExistingTopicCheck {
         this.mirror = mirror;
         this.source = source;
         this.previewer = previewer;
+        this.acls = acls;
         this.topic = topic;
         this.destination = destination;
         this.permits = permits;
@@ -133,9 +137,14 @@ final class ExistingTopicCheck {
             done.accept(new TopicResult(topic.name(), (short) 0, "the existing topic would become read-only; " + loss));
             return;
         }
+        acls.afterRound(
+                List.of(topic.name()), synced -> TopicLock.startWith(synced, mirror, topic.name(), done, this::store));
+    }
+
+    private void store(Consumer<TopicResult> then) {
         mirror.onLoop(
                 mirror.cluster().adoptMirrorTopic(mirror.name(), topic.name(), topic.topicId(), permits),
-                adopted -> done.accept(TopicResults.ok(topic.name())),
-                failure -> done.accept(TopicResults.failed(topic.name(), failure)));
+                adopted -> then.accept(TopicResults.ok(topic.name())),
+                failure -> then.accept(TopicResults.failed(topic.name(), failure)));
     }
 }

@@ -38,7 +38,7 @@ public final class MirrorCoordinator {
         this.leaders = leaders;
         this.syncs = syncs;
         this.starter = new TopicStarter(
-                mirror, source, leaders::previewTruncation, syncs.configSync().sourceConfigs());
+                mirror, source, leaders::previewTruncation, syncs.configSync().sourceConfigs(), syncs.aclGate());
         this.discovery = new Discovery(mirror, source, leaders, starter);
         this.receipts = new Receipts(mirror, source, leaders, syncs, this::onReceipt);
         this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, receipts);

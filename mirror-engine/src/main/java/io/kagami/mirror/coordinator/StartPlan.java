@@ -13,9 +13,10 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
-import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.mirror.source.SourceSizes;
 import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.mirror.sync.AclGate;
+import io.kagami.mirror.sync.AclPreview;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
@@ -37,7 +38,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.protocol.Errors;
 
 /** One plan: runs a start as a dry run, inspects the source, and reports what would be mirrored and what would fail. It changes nothing. Used on the mirror's loop only. */
@@ -76,7 +76,7 @@ public final class StartPlan {
         this.request = request;
         this.response = response;
         this.configs = new SourceConfigs(mirror, source);
-        this.starter = new TopicStarter(mirror, source, previewer, configs);
+        this.starter = new TopicStarter(mirror, source, previewer, configs, AclGate.NONE);
         this.excluded = TopicSelection.selector(List.of(), request.exclude());
         this.words = request.topics().isEmpty() && mirror.config().discovery() == null
                 ? List.of(TopicSelector.ALL)
@@ -248,11 +248,13 @@ public final class StartPlan {
         List<Integer> reachable = metadata.nodes().keySet().stream()
                 .filter(id -> !inspected.unreachable().containsKey(id))
                 .toList();
-        checkAclSync(() -> SourceSizes.read(
-                source,
-                reachable,
-                withAction(CREATE).stream().map(metadata.topics()::get).toList(),
-                this::respond));
+        checkAclSync(
+                started,
+                () -> SourceSizes.read(
+                        source,
+                        reachable,
+                        withAction(CREATE).stream().map(metadata.topics()::get).toList(),
+                        this::respond));
     }
 
     /** Topics with the same difference share a finding. */
@@ -282,25 +284,9 @@ public final class StartPlan {
         findings.addAll(Findings.shared(Severity.WARNING, "CONFIG", topicsByText));
     }
 
-    private void checkAclSync(Runnable then) {
-        if (!mirror.cluster().acls().hasAuthorizer() || !mirror.config().syncs().syncsAcls()) {
-            then.run();
-            return;
-        }
-        new SourceSecurity(source).acls(listing -> then.run(), failure -> {
-            if (failure instanceof ClusterAuthorizationException) {
-                add(
-                        Severity.WARNING,
-                        "MISSING_ACL",
-                        null,
-                        "ACLs would not be synced; allow the mirror's principal DESCRIBE on the source cluster, or set acls.exclude=*");
-            } else {
-                add(
-                        Severity.UNKNOWN,
-                        "MISSING_ACL",
-                        null,
-                        "the source's ACLs cannot be listed: " + Texts.reason(failure));
-            }
+    private void checkAclSync(List<String> started, Runnable then) {
+        new AclPreview(mirror, source, started).run(found -> {
+            findings.addAll(found);
             then.run();
         });
     }

@@ -11,6 +11,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
+import io.kagami.mirror.sync.AclGate;
 import io.kagami.mirror.sync.TopicOverrides;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.TopicResult;
@@ -44,9 +45,18 @@ final class TopicStarter {
     private final ExistingTopicCheck.Previewer previewer;
     private final TopicOverrides overrides;
     private final StartResolver starts;
+    private final AclGate acls;
+
+    /** @param aclsSynced whether a round of the ACL sync began after the metadata was read, and succeeded */
+    private record Start(ClusterMetadata metadata, Set<Permit> permits, boolean aclsSynced) {}
 
     TopicStarter(
-            MirrorContext mirror, SourceCluster source, ExistingTopicCheck.Previewer previewer, SourceConfigs configs) {
+            MirrorContext mirror,
+            SourceCluster source,
+            ExistingTopicCheck.Previewer previewer,
+            SourceConfigs configs,
+            AclGate acls) {
+        this.acls = acls;
         this.mirror = mirror;
         this.source = source;
         this.previewer = previewer;
@@ -181,15 +191,29 @@ final class TopicStarter {
                     clear.add(name);
                 }
             }
-            startClear(clear, metadata, permits, results -> {
-                refused.addAll(results);
-                done.accept(refused);
-            });
+            syncAcls(
+                    clear,
+                    permits,
+                    synced -> startClear(clear, new Start(metadata, permits, synced), results -> {
+                        refused.addAll(results);
+                        done.accept(refused);
+                    }));
         });
     }
 
-    private void startClear(
-            List<String> names, ClusterMetadata metadata, Set<Permit> permits, Consumer<List<TopicResult>> done) {
+    /** One round serves all new topics. An existing topic has its own after its check, because a refused start must leave its ACLs alone. */
+    private void syncAcls(List<String> names, Set<Permit> permits, Consumer<Boolean> synced) {
+        List<String> absent = names.stream()
+                .filter(name -> mirror.cluster().topic(name).isEmpty())
+                .toList();
+        if (absent.isEmpty() || permits.contains(Permit.DRY_RUN)) {
+            synced.accept(false);
+        } else {
+            acls.afterRound(absent, synced);
+        }
+    }
+
+    private void startClear(List<String> names, Start start, Consumer<List<TopicResult>> done) {
         if (names.isEmpty()) {
             done.accept(List.of());
             return;
@@ -198,46 +222,40 @@ final class TopicStarter {
             List<String> rest = names.subList(TOPICS_FIRST, names.size());
             startBatch(
                     names.subList(0, TOPICS_FIRST),
-                    metadata,
-                    permits,
+                    start,
                     first -> startBatch(
                             rest,
-                            metadata,
-                            permits,
+                            start,
                             others -> done.accept(Stream.concat(first.stream(), others.stream())
                                     .toList())));
         } else {
-            startBatch(names, metadata, permits, done);
+            startBatch(names, start, done);
         }
     }
 
-    private void startBatch(
-            List<String> names, ClusterMetadata metadata, Set<Permit> permits, Consumer<List<TopicResult>> done) {
-        overrides.read(names, byTopic -> new Batch(names, metadata, byTopic, permits, done).more());
+    private void startBatch(List<String> names, Start start, Consumer<List<TopicResult>> done) {
+        overrides.read(names, byTopic -> new Batch(names, start, byTopic, done).more());
     }
 
     /** Starts at most {@link #TOPICS_AT_ONCE} topics concurrently. */
     private final class Batch {
         private final Deque<String> left;
-        private final ClusterMetadata metadata;
+        private final Start start;
         private final Map<String, TopicOverrides.Initial> configs;
         private final Consumer<List<TopicResult>> done;
         private final List<TopicResult> results = new ArrayList<>();
-        private final Set<Permit> permits;
         private final int all;
         private int running;
 
         Batch(
                 List<String> names,
-                ClusterMetadata metadata,
+                Start start,
                 Map<String, TopicOverrides.Initial> configs,
-                Set<Permit> permits,
                 Consumer<List<TopicResult>> done) {
             this.left = new ArrayDeque<>(names);
             this.all = names.size();
-            this.metadata = metadata;
+            this.start = start;
             this.configs = configs;
-            this.permits = permits;
             this.done = done;
         }
 
@@ -252,7 +270,10 @@ final class TopicStarter {
                 String name = left.poll();
                 mirror.executor()
                         .post(() -> startOne(
-                                metadata.topics().get(name), configs.get(name).overrides(), permits, this::finished));
+                                start.metadata().topics().get(name),
+                                configs.get(name).overrides(),
+                                start,
+                                this::finished));
             }
         }
 
@@ -279,11 +300,11 @@ final class TopicStarter {
     }
 
     private void startOne(
-            ClusterMetadata.Topic topic, Map<String, String> configs, Set<Permit> permits, Consumer<TopicResult> done) {
+            ClusterMetadata.Topic topic, Map<String, String> configs, Start start, Consumer<TopicResult> done) {
+        Set<Permit> permits = start.permits();
         Optional<LocalTopic> local = mirror.cluster().topic(topic.name());
         if (local.isEmpty()) {
-            starts.resolve(
-                    topic, configs, done, (all, then) -> create(topic, all, permits.contains(Permit.DRY_RUN), then));
+            starts.resolve(topic, configs, done, (all, then) -> create(topic, all, start, then));
             return;
         }
         LocalTopic destination = local.get();
@@ -323,11 +344,11 @@ final class TopicStarter {
                             + "destination topic first (kafka-topics --delete)"));
             return;
         }
-        new ExistingTopicCheck(mirror, source, previewer, topic, destination, permits, done).begin();
+        new ExistingTopicCheck(mirror, source, previewer, acls, topic, destination, permits, done).begin();
     }
 
     private void create(
-            ClusterMetadata.Topic topic, Map<String, String> configs, boolean dryRun, Consumer<TopicResult> done) {
+            ClusterMetadata.Topic topic, Map<String, String> configs, Start start, Consumer<TopicResult> done) {
         Map<Integer, Integer> epochs = new HashMap<>();
         for (PartitionInfo info : topic.partitions()) {
             String refusal = EpochFence.refusal(info.leaderEpoch());
@@ -342,7 +363,7 @@ final class TopicStarter {
             done.accept(TopicResults.failed(topic.name(), problem.get()));
             return;
         }
-        if (dryRun) {
+        if (start.permits().contains(Permit.DRY_RUN)) {
             done.accept(new TopicResult(
                     topic.name(),
                     (short) 0,
@@ -350,13 +371,19 @@ final class TopicStarter {
                             + (configs.isEmpty() ? "" : " and the configs " + configs)));
             return;
         }
-        mirror.onLoop(
-                mirror.cluster().createMirrorTopic(mirror.name(), topic.name(), topic.topicId(), epochs, configs),
-                created -> done.accept(TopicResults.ok(topic.name())),
-                failure -> done.accept(
-                        startedMeanwhile(topic)
-                                ? TopicResults.ok(topic.name())
-                                : TopicResults.failed(topic.name(), failure)));
+        TopicLock.startWith(
+                start.aclsSynced(),
+                mirror,
+                topic.name(),
+                done,
+                then -> mirror.onLoop(
+                        mirror.cluster()
+                                .createMirrorTopic(mirror.name(), topic.name(), topic.topicId(), epochs, configs),
+                        created -> then.accept(TopicResults.ok(topic.name())),
+                        failure -> then.accept(
+                                startedMeanwhile(topic)
+                                        ? TopicResults.ok(topic.name())
+                                        : TopicResults.failed(topic.name(), failure))));
     }
 
     /** Discovery and a start command may race to create a topic; both then succeed. */

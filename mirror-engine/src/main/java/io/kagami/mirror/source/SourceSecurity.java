@@ -1,5 +1,7 @@
 package io.kagami.mirror.source;
 
+import io.kagami.mirror.core.acl.SourceAcls;
+import io.kagami.protocol.ApiVersionsAnswer;
 import io.kagami.protocol.acl.AclFilter;
 import io.kagami.protocol.acl.AclMessages;
 import io.kagami.protocol.client.UnsupportedApi;
@@ -8,6 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
@@ -17,10 +22,13 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Lists the ACLs and SCRAM users of the source. Both need DESCRIBE on its cluster. Used on the mirror's loop only. */
 public record SourceSecurity(SourceCluster source) {
+    /** The level of 4.4-IV1, from which Kafka accepts CIDR ranges in ACLs (KIP-1276). */
+    private static final short CIDR_METADATA_VERSION = 32;
+
     public record Credential(String user, String mechanism) {}
 
     /** Passes empty if the source has no authorizer. The cluster ID is checked first, so another cluster's ACLs are never taken. */
-    public void acls(Consumer<Optional<AclMessages.Listing>> ok, Consumer<Throwable> failed) {
+    public void acls(Consumer<Optional<SourceAcls>> ok, Consumer<Throwable> failed) {
         source.metadata(
                 List.of(),
                 verified -> send(
@@ -30,12 +38,45 @@ public record SourceSecurity(SourceCluster source) {
                         response -> {
                             Errors error = Errors.forCode(response.errorCode());
                             switch (error) {
-                                case NONE -> ok.accept(Optional.of(AclMessages.listing(response)));
+                                case NONE ->
+                                    interpret(
+                                            verified.clusterId(),
+                                            AclMessages.listing(response),
+                                            acls -> ok.accept(Optional.of(acls)),
+                                            failed);
                                 case SECURITY_DISABLED -> ok.accept(Optional.empty());
                                 default -> failed.accept(error.exception());
                             }
                         },
                         failed),
+                failed);
+    }
+
+    /** Earlier Kafka versions store a CIDR range as a host, but no client matches it. */
+    private void interpret(
+            String clusterId, AclMessages.Listing listing, Consumer<SourceAcls> ok, Consumer<Throwable> failed) {
+        if (listing.acls().stream().noneMatch(SourceAcls::allowsRange)) {
+            ok.accept(SourceAcls.of(clusterId, listing, true));
+            return;
+        }
+        send(
+                new ApiVersionsRequestData()
+                        .setClientSoftwareName(ApiVersionsAnswer.KAGAMI)
+                        .setClientSoftwareVersion("1"),
+                new ApiVersionsResponseData(),
+                ApiVersionsResponseData.class,
+                versions -> {
+                    FinalizedFeatureKey metadata = versions.finalizedFeatures().find("metadata.version");
+                    if (versions.errorCode() != 0) {
+                        failed.accept(Errors.forCode(versions.errorCode()).exception());
+                    } else {
+                        ok.accept(SourceAcls.of(
+                                clusterId,
+                                listing,
+                                ApiVersionsAnswer.namesKagami(versions)
+                                        || (metadata != null && metadata.maxVersionLevel() >= CIDR_METADATA_VERSION)));
+                    }
+                },
                 failed);
     }
 

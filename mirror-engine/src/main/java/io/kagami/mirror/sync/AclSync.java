@@ -4,22 +4,28 @@ import io.kagami.mirror.MirrorConfig;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorMeters;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.AclPlan;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.acl.AccessComparison;
+import io.kagami.mirror.core.acl.AclPlan;
+import io.kagami.mirror.core.acl.AclScope;
+import io.kagami.mirror.core.acl.DestinationAcls;
+import io.kagami.mirror.core.acl.SourceAcls;
 import io.kagami.mirror.ports.LocalAcls;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
-import io.kagami.protocol.acl.AclMessages;
+import io.kagami.protocol.acl.AclOwners;
 import io.kagami.protocol.acl.AclResource;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
@@ -27,20 +33,22 @@ import org.apache.kafka.common.errors.ClusterAuthorizationException;
  * Copies the source's ACLs, and reports what clients would miss after a failover. It runs only while the mirror has a topic that is not stopped,
  * so dismantling the source after a migration changes nothing. Used on the mirror's loop only.
  */
-final class AclSync {
-    private static final String NO_AUTHORIZER =
-            ", but the destination has no authorizer, so every client has full access to it; set authorizer.class.name";
-
+final class AclSync implements AclGate {
     private final MirrorContext mirror;
     private final SourceSecurity source;
     private final LocalAcls local;
     private final SyncTimer timer;
-    private List<String> aclDifferences = List.of();
+    /** The topics whose start waits for the next round. */
+    private final Set<String> starting = new HashSet<>();
+
+    private AccessReport access = AccessReport.NONE;
     private List<SourceSecurity.Credential> sourceCredentials = List.of();
     private boolean closed;
+    /** Of the last listing that was stored; null before the first, and if either side has no authorizer. */
+    private SourceAcls sourceAcls;
 
-    /** Of the last listing; null before the first. */
-    private Set<Acl> sourceAcls;
+    private List<Acl> stale = List.of();
+    private List<String> locked = List.of();
 
     AclSync(MirrorContext mirror, SourceCluster source) {
         this.mirror = mirror;
@@ -63,34 +71,90 @@ final class AclSync {
         }
     }
 
+    @Override
+    public void afterRound(Collection<String> topics, Consumer<Boolean> synced) {
+        if (local.hasAuthorizer() && isEnabled()) {
+            starting.addAll(topics);
+            timer.now(() -> synced.accept(problem().isEmpty()));
+        } else {
+            synced.accept(true);
+        }
+    }
+
+    static AclScope scope(MirrorContext mirror, String sourceClusterId, Collection<String> topics) {
+        MirrorConfig.Syncs config = mirror.config().syncs();
+        return new AclScope(
+                mirror.name(),
+                sourceClusterId,
+                Set.copyOf(topics),
+                config.groups()::matches,
+                acl -> config.aclsInclude().matches(acl)
+                        && !config.aclsExclude().matches(acl));
+    }
+
     private boolean isEnabled() {
         return mirror.config().syncs().syncsAcls();
     }
 
-    private boolean isActive() {
-        return !closed
-                && isEnabled()
-                && mirror.cluster().topicsOf(mirror.name()).stream()
-                        .anyMatch(topic -> topic.desired() != Desired.STOPPED);
-    }
-
-    private SyncTimer.Outcome inactive() {
-        return notApplicable(
-                isEnabled() ? "no topic is being mirrored" : "acls.include and acls.exclude select no ACL");
+    /** The topics that a round covers; none if the sync has ended. */
+    private List<String> covered(Set<String> started) {
+        if (closed || !isEnabled()) {
+            return List.of();
+        }
+        return Stream.concat(
+                        mirror.cluster().topicsOf(mirror.name()).stream()
+                                .filter(topic -> topic.desired() != Desired.STOPPED)
+                                .map(LocalTopic::name),
+                        started.stream())
+                .toList();
     }
 
     private static SyncTimer.Outcome notApplicable(String reason) {
         return new SyncTimer.Outcome(SyncTimer.NOT_APPLICABLE, null, List.of(reason));
     }
 
-    private void round(SyncTimer.Done done) {
-        if (!isActive()) {
-            done.with(inactive());
+    private void round(SyncTimer.Done finished) {
+        Set<String> started = Set.copyOf(starting);
+        starting.clear();
+        SyncTimer.Done done = outcome -> {
+            locked = lockedTopics();
+            finished.with(outcome);
+        };
+        if (covered(started).isEmpty()) {
+            inactive(done);
             return;
         }
         source.acls(
-                listing -> apply(listing, outcome -> listCredentials(outcome, done)),
+                listing -> apply(listing, covered(started), outcome -> listCredentials(outcome, done)),
                 failure -> done.with(listingFailed(failure)));
+    }
+
+    private List<String> lockedTopics() {
+        if (!local.hasAuthorizer()) {
+            return List.of();
+        }
+        Set<String> own = Set.copyOf(mirror.topicNames());
+        return local.snapshot().ownedBy(AclOwners.LOCK).stream()
+                .map(Acl::name)
+                .filter(own::contains)
+                .sorted()
+                .toList();
+    }
+
+    /** Whoever turns the sync off takes over the ACLs, so the locks end. A failover leaves them. */
+    private void inactive(SyncTimer.Done done) {
+        if (isEnabled() || closed) {
+            done.with(notApplicable("no topic is being mirrored"));
+        } else {
+            unlock(mirror.topicNames(), notApplicable("acls.include and acls.exclude select no ACL"), done);
+        }
+    }
+
+    private void unlock(Collection<String> topics, SyncTimer.Outcome outcome, SyncTimer.Done done) {
+        store(
+                local.hasAuthorizer() ? AclPlan.unlock(local.snapshot(), Set.copyOf(topics)) : List.of(),
+                () -> done.with(outcome),
+                done);
     }
 
     private SyncTimer.Outcome listingFailed(Throwable failure) {
@@ -104,75 +168,54 @@ final class AclSync {
                     List.of());
         }
         if (denied) {
-            aclDifferences = List.of("the source enforces ACLs" + NO_AUTHORIZER);
+            access = AccessReport.withoutAuthorizer(false);
         }
         return notApplicable("the destination has no authorizer");
     }
 
-    private void apply(Optional<AclMessages.Listing> listing, SyncTimer.Done done) {
-        sourceAcls = listing.map(AclMessages.Listing::acls).orElse(Set.of());
-        if (!isActive()) {
-            done.with(inactive());
+    private void apply(Optional<SourceAcls> listing, List<String> topics, SyncTimer.Done done) {
+        if (topics.isEmpty()) {
+            inactive(done);
         } else if (listing.isEmpty()) {
-            aclDifferences = List.of();
-            done.with(notApplicable("the source has no authorizer"));
+            sourceAcls = null;
+            access = AccessReport.NONE;
+            unlock(topics, notApplicable("the source has no authorizer"), done);
         } else if (!local.hasAuthorizer()) {
-            aclDifferences =
-                    listing.get().acls().isEmpty() ? List.of() : List.of("the source has ACLs" + NO_AUTHORIZER);
+            access = AccessReport.withoutAuthorizer(listing.get());
             done.with(notApplicable("the destination has no authorizer"));
         } else {
-            AclPlan plan = plan(listing.get().acls());
-            aclDifferences = describe(plan, listing.get().unknown());
-            mirror.onLoop(
-                    local.alter(mirror.name(), plan.add(), plan.remove()),
-                    stored -> done.with(SyncTimer.Outcome.of(
-                            null,
-                            List.of("synced ACLs: "
-                                    + local.ownedBy(mirror.name()).size()))),
-                    failure -> done.with(
-                            SyncTimer.Outcome.of("the ACLs cannot be stored: " + Texts.reason(failure), List.of())));
+            AclScope scope = scope(mirror, listing.get().clusterId(), topics);
+            AclPlan plan = AclPlan.of(listing.get(), local.snapshot(), scope);
+            store(
+                    plan.changes(),
+                    () -> {
+                        DestinationAcls destination = local.snapshot();
+                        sourceAcls = listing.get();
+                        stale = plan.stale();
+                        access = compare(destination, scope);
+                        done.with(SyncTimer.Outcome.of(
+                                null,
+                                List.of("synced ACLs: "
+                                        + destination.ownedBy(mirror.name()).size())));
+                    },
+                    done);
         }
     }
 
-    private AclPlan plan(Set<Acl> listed) {
-        MirrorConfig.Syncs config = mirror.config().syncs();
-        return AclPlan.of(
-                syncable(listed),
-                syncable(local.ownedBy(mirror.name())),
-                acl -> config.aclsInclude().matches(acl)
-                        && !config.aclsExclude().matches(acl),
-                this::isWritable);
+    private void store(List<AclPlan.Change> changes, Runnable stored, SyncTimer.Done failed) {
+        if (changes.isEmpty()) {
+            stored.run();
+            return;
+        }
+        mirror.onLoop(
+                local.alter(mirror.name(), changes.get(0)),
+                nothing -> store(changes.subList(1, changes.size()), stored, failed),
+                failure -> failed.with(
+                        SyncTimer.Outcome.of("the ACLs cannot be stored: " + Texts.reason(failure), List.of())));
     }
 
-    /** A topic that has failed over, from any mirror, or that was created on the destination, is no longer the source's to control. */
-    private boolean isWritable(String name) {
-        return mirror.cluster()
-                .topic(name)
-                .filter(topic -> topic.mirror() == null || topic.desired() == Desired.STOPPED)
-                .isPresent();
-    }
-
-    private Set<Acl> syncable(Set<Acl> acls) {
-        return acls.stream()
-                .filter(acl -> acl.type() != AclResource.CLUSTER_MIRROR && !local.isSuperUser(acl.principal()))
-                .collect(Collectors.toSet());
-    }
-
-    private static List<String> describe(AclPlan plan, int unknown) {
-        List<String> differences = new ArrayList<>();
-        if (unknown > 0) {
-            differences.add(
-                    "ACLs skipped for an unknown resource type, pattern type, operation or permission: " + unknown);
-        }
-        if (!plan.excludedDenies().isEmpty()) {
-            differences.add("the ACL filters leave out DENYs that overlap synced ALLOWs: "
-                    + Texts.named(plan.excludedDenies(), Acl::toString));
-        }
-        if (!plan.stale().isEmpty()) {
-            differences.add("ACLs deleted on the source are kept, because of the ACL filters or a writable topic:  "
-                    + Texts.named(plan.stale(), Acl::toString));
-        }
-        return List.copyOf(differences);
+    private AccessReport compare(DestinationAcls destination, AclScope scope) {
+        return AccessReport.of(sourceAcls, stale, AccessComparison.of(sourceAcls, destination, scope));
     }
 
     private void listCredentials(SyncTimer.Outcome outcome, SyncTimer.Done done) {
@@ -194,28 +237,47 @@ final class AclSync {
     }
 
     List<String> differences() {
-        return Stream.concat(aclDifferences().stream(), credentialDifferences().stream())
+        return Stream.of(lockDifferences(), lastReport().differences(), credentialDifferences())
+                .flatMap(List::stream)
                 .toList();
     }
 
-    /** Names the DENYs or the ALLOWs that only the destination has, on these topics or on any group or transactional id. */
-    List<String> destinationOnly(Collection<String> topics, boolean denies) {
-        if (!isEnabled() || sourceAcls == null) {
-            return List.of();
+    private AccessReport lastReport() {
+        return isEnabled() ? access : AccessReport.NONE;
+    }
+
+    private List<String> lockDifferences() {
+        return locked.isEmpty()
+                ? List.of()
+                : List.of(
+                        "only super users can use these topics, because their ACLs were never synced; repair the sync,"
+                                + " or delete each topic's DENY for User:* with kagami acls: "
+                                + Texts.named(locked, name -> name));
+    }
+
+    /** Compares the current ACLs for these topics with the last listing. Topics that have failed over no longer follow the source. */
+    AccessReport verify(Collection<String> selected) {
+        List<String> differences = new ArrayList<>(lockDifferences());
+        AccessReport report = lastReport();
+        Set<String> topics = new HashSet<>(covered(Set.of()));
+        topics.retainAll(new HashSet<>(selected));
+        if (sourceAcls != null && !topics.isEmpty()) {
+            DestinationAcls destination = local.snapshot();
+            AclScope scope = scope(mirror, sourceAcls.clusterId(), topics);
+            report = compare(destination, scope);
+            Set<Acl> synced = destination.ownedBy(mirror.name());
+            List<Acl> denies = destination.owners().keySet().stream()
+                    .filter(acl -> acl.denies() && !sourceAcls.acls().contains(acl) && !synced.contains(acl))
+                    .filter(acl -> !destination.owners().get(acl).contains(AclOwners.LOCK))
+                    .filter(acl -> acl.type() != AclResource.CLUSTER && scope.touches(acl))
+                    .sorted()
+                    .toList();
+            if (!denies.isEmpty()) {
+                differences.add("only the destination has " + Texts.named(denies, Acl::toString));
+            }
         }
-        Set<Acl> synced = local.ownedBy(mirror.name());
-        List<Acl> own = local.all().stream()
-                .filter(acl -> acl.denies() == denies && !sourceAcls.contains(acl) && !synced.contains(acl))
-                .filter(acl -> acl.type() == AclResource.TOPIC
-                        ? topics.stream().anyMatch(acl::covers)
-                        : acl.type() == AclResource.GROUP || acl.type() == AclResource.TRANSACTIONAL_ID)
-                .sorted()
-                .toList();
-        return own.isEmpty() ? List.of() : List.of("only the destination has " + Texts.named(own, Acl::toString));
-    }
-
-    List<String> aclDifferences() {
-        return isEnabled() ? aclDifferences : List.of();
+        differences.addAll(report.differences());
+        return new AccessReport(differences, report.warnings());
     }
 
     /** Credentials are compared at each call, so a user that was just created is no longer named. */
@@ -244,7 +306,11 @@ final class AclSync {
                 round.state(),
                 round.errorMessage(),
                 round.lastSuccessAgoMs(),
-                Stream.concat(round.notes().stream(), differences().stream().map(text -> "differs: " + text))
+                Stream.of(
+                                round.notes().stream(),
+                                differences().stream().map(text -> "differs: " + text),
+                                lastReport().warnings().stream().map(text -> MirrorSync.WARNING + text))
+                        .flatMap(notes -> notes)
                         .toList());
     }
 

@@ -108,6 +108,10 @@ public final class Syncs {
         return configSync;
     }
 
+    public AclGate aclGate() {
+        return acls;
+    }
+
     private void syncConfigs() {
         configs.now(() -> {});
     }
@@ -180,9 +184,9 @@ public final class Syncs {
                             "GROUP_OFFSETS",
                             comparison.differences(topics, GroupComparison.Row::isExpected));
                     add(findings, Severity.WARNING, "GROUP_OFFSETS", groupSync.unsynced());
-                    add(findings, Severity.ERROR, "ACLS", acls.aclDifferences());
-                    add(findings, Severity.ERROR, "ACLS", acls.destinationOnly(topics, true));
-                    add(findings, Severity.WARNING, "ACLS", acls.destinationOnly(topics, false));
+                    AccessReport access = acls.verify(topics);
+                    add(findings, Severity.ERROR, "ACLS", access.differences());
+                    add(findings, Severity.WARNING, "ACLS", access.warnings());
                     add(findings, Severity.WARNING, "ACLS", acls.credentialDifferences());
                     if (!mirror.config().syncs().syncsAcls()) {
                         add(

@@ -13,6 +13,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclMessages;
+import io.kagami.protocol.acl.AclOwners;
 import io.kagami.protocol.acl.AclResource;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.PatternType;
@@ -36,11 +38,14 @@ class AclSimulationTest {
     private static final Acl WIDE = acl("*", "bob", AclPermissionType.ALLOW);
 
     private final SimWorld world = new SimWorld(1);
-    private final Set<Acl> synced = world.broker.acls.synced;
 
     private static Acl acl(String topic, String user, AclPermissionType permission) {
         return new Acl(
                 AclResource.TOPIC, topic, PatternType.LITERAL, "User:" + user, "*", AclOperation.READ, permission);
+    }
+
+    private Set<Acl> synced() {
+        return world.broker.acls.all();
     }
 
     private void onSource(Acl... acls) {
@@ -72,12 +77,12 @@ class AclSimulationTest {
     @Test
     void aDrainTakesTheLatestAclsAndEndsTheSync() {
         start(READER, acl("t0", "root", AclPermissionType.DENY));
-        assertThat(synced).containsExactly(READER);
+        assertThat(synced()).containsExactly(READER);
         onSource(WIDE);
         assertThat(drain("all").errorCode()).isZero();
         onSource();
         world.run(ROUND_MS);
-        assertThat(synced).containsExactly(WIDE);
+        assertThat(synced()).containsExactly(WIDE);
     }
 
     @Test
@@ -86,10 +91,10 @@ class AclSimulationTest {
         drain("t0");
         onSource(FENCE);
         world.run(ROUND_MS);
-        assertThat(synced).containsExactly(READER);
+        assertThat(synced()).containsExactly(READER);
         onSource(FENCE, WIDE);
         world.run(ROUND_MS);
-        assertThat(synced).containsExactlyInAnyOrder(READER, FENCE, WIDE);
+        assertThat(synced()).containsExactlyInAnyOrder(READER, FENCE, WIDE);
     }
 
     @ParameterizedTest
@@ -103,7 +108,7 @@ class AclSimulationTest {
         Acl grant = acl("orders", "nobody", AclPermissionType.ALLOW);
         onSource(READER, fence, grant);
         world.run(ROUND_MS);
-        assertThat(synced).isEqualTo(follows ? Set.of(READER, fence, grant) : Set.of(READER));
+        assertThat(synced()).isEqualTo(follows ? Set.of(READER, fence, grant) : Set.of(READER));
     }
 
     @Test
@@ -113,7 +118,7 @@ class AclSimulationTest {
         drain("t0");
         onSource();
         world.run(ROUND_MS);
-        assertThat(synced).containsExactlyInAnyOrder(READER, deny);
+        assertThat(synced()).containsExactlyInAnyOrder(READER, deny);
         assertThat(report()).contains("deleted on the source are kept");
     }
 
@@ -126,7 +131,109 @@ class AclSimulationTest {
         world.run(ROUND_MS);
         assertThat(report()).contains("state=" + state);
         assertThat(drain("all").errorCode() != 0).isEqualTo(state.equals("FAILED"));
-        assertThat(synced).containsExactly(READER);
+        assertThat(synced()).containsExactly(READER);
+    }
+
+    /** Starts the topic, and returns the ACLs at the first moment at which it is mirrored. */
+    private Set<Acl> aclsWhenStarted(String topic) {
+        world.start(topic);
+        for (int ms = 0; ms < ROUND_MS; ms++) {
+            world.run(1);
+            LocalTopic local = world.broker.topics.get(topic);
+            if (local != null && local.desired() == Desired.MIRRORING) {
+                return synced();
+            }
+        }
+        throw new AssertionError(topic + " was not started");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"t0", "new"})
+    void aTopicStartsOnlyAfterTheDeniesThatAreOlderThanTheStart(String topic) {
+        start(WIDE);
+        drain("t0");
+        world.run(ROUND_MS);
+        Acl deny = acl(topic, "bob", AclPermissionType.DENY);
+        onSource(WIDE, deny);
+        world.source.create("new", 1);
+
+        assertThat(aclsWhenStarted(topic)).containsExactlyInAnyOrder(WIDE, deny);
+    }
+
+    private void startLocked() {
+        start(WIDE);
+        world.source.acls = new DescribeAclsResponseData().setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
+        world.source.create("new", 1);
+        assertThat(aclsWhenStarted("new")).containsExactlyInAnyOrder(WIDE, AclOwners.lockOf("new"));
+        world.run(ROUND_MS);
+        assertThat(synced()).contains(AclOwners.lockOf("new"));
+    }
+
+    @Test
+    void aTopicIsMirroredButLockedWhileTheListingFails() {
+        startLocked();
+
+        onSource(WIDE, READER);
+        world.run(ROUND_MS);
+        assertThat(synced()).containsExactlyInAnyOrder(WIDE, READER);
+    }
+
+    @Test
+    void aSourceWithoutAnAuthorizerEndsTheLock() {
+        startLocked();
+
+        world.source.acls = new DescribeAclsResponseData().setErrorCode(Errors.SECURITY_DISABLED.code());
+        world.run(ROUND_MS);
+        assertThat(synced()).containsExactly(WIDE);
+    }
+
+    @Test
+    void turningTheSyncOffEndsTheLock() {
+        startLocked();
+
+        world.configs.put("acls.exclude", "*");
+        world.executor.post(() -> world.mirror.configure(MirrorConfig.parse(world.configs), () -> world.client));
+        world.run(ROUND_MS);
+        assertThat(synced()).containsExactly(WIDE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"31, false", "32, true"})
+    void anAllowForARangeIsSyncedOnlyIfTheSourceAppliesIt(short metadataVersion, boolean applies) {
+        world.source
+                .versions
+                .finalizedFeatures()
+                .add(new FinalizedFeatureKey().setName("metadata.version").setMaxVersionLevel(metadataVersion));
+        Acl range = new Acl(
+                AclResource.TOPIC,
+                "t0",
+                PatternType.LITERAL,
+                "User:eve",
+                "10.0.0.0/8",
+                AclOperation.READ,
+                AclPermissionType.ALLOW);
+        start(range);
+
+        assertThat(synced()).isEqualTo(applies ? Set.of(range) : Set.of());
+        assertThat(report().contains(range.toString())).isEqualTo(!applies);
+    }
+
+    @Test
+    void aSuperUsersAclIsSyncedIfItsTopicWouldOtherwiseBeOpen() {
+        world.broker.acls.allowIfNoAcl = true;
+        Acl root = acl("t0", "root", AclPermissionType.ALLOW);
+        start(root);
+
+        assertThat(synced()).containsExactly(root);
+    }
+
+    @Test
+    void describeNamesAnAllowThatOpensALocalTopic() {
+        world.broker.topics.put(
+                "local", new LocalTopic("local", new Uuid(5, 5), 0, null, null, Uuid.ZERO_UUID, 0, Set.of()));
+        start(WIDE);
+
+        assertThat(report()).contains(WIDE.toString(), "local");
     }
 
     @Test
@@ -135,7 +242,7 @@ class AclSimulationTest {
         start(READER);
         assertThat(report()).contains("differs: the source has ACLs, but the destination has no authorizer");
         assertThat(drain("all").errorCode()).isZero();
-        assertThat(synced).isEmpty();
+        assertThat(synced()).isEmpty();
     }
 
     @ParameterizedTest
@@ -171,8 +278,8 @@ class AclSimulationTest {
                         "*",
                         AclOperation.UNKNOWN,
                         AclPermissionType.ALLOW));
-        assertThat(synced).containsExactly(READER);
-        assertThat(report()).contains("or permission: 1", "overlap synced ALLOWs: DENY User:* READ on TOPIC t0");
+        assertThat(synced()).containsExactly(READER);
+        assertThat(report()).contains("or permission: 1", FENCE.toString());
     }
 
     @ParameterizedTest

@@ -2,17 +2,33 @@ package io.kagami.mirror.runtime;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.acl.AclPlan;
+import io.kagami.mirror.core.acl.DestinationAcls;
 import io.kagami.mirror.ports.LocalAcls;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.protocol.acl.Acl;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 
 /** The ACLs of a simulated destination. */
 final class SimAcls implements LocalAcls {
-    final Set<Acl> synced = new TreeSet<>();
     boolean authorizer = true;
+    boolean allowIfNoAcl;
+
+    private final Map<String, LocalTopic> topics;
+    private Map<Acl, Set<String>> owners = Map.of();
+
+    SimAcls(Map<String, LocalTopic> topics) {
+        this.topics = topics;
+    }
+
+    Set<Acl> all() {
+        return owners.keySet();
+    }
 
     @Override
     public boolean hasAuthorizer() {
@@ -20,24 +36,18 @@ final class SimAcls implements LocalAcls {
     }
 
     @Override
-    public boolean isSuperUser(String principal) {
-        return principal.equals("User:root");
+    public DestinationAcls snapshot() {
+        TreeMap<String, DestinationAcls.Topic> known = new TreeMap<>();
+        topics.forEach((name, topic) -> known.put(
+                name,
+                new DestinationAcls.Topic(
+                        topic.mirror(), topic.mirror() != null && topic.desired() != Desired.STOPPED)));
+        return new DestinationAcls(Set.of("User:root"), allowIfNoAcl, owners, known, Map.of());
     }
 
     @Override
-    public Set<Acl> all() {
-        return Set.copyOf(synced);
-    }
-
-    @Override
-    public Set<Acl> ownedBy(String mirror) {
-        return Set.copyOf(synced);
-    }
-
-    @Override
-    public CompletionStage<Void> alter(String mirror, List<Acl> added, List<Acl> removed) {
-        synced.addAll(added);
-        removed.forEach(synced::remove);
+    public CompletionStage<Void> alter(String mirror, AclPlan.Change change) {
+        owners = snapshot().after(List.of(change)).owners();
         return completedFuture(null);
     }
 

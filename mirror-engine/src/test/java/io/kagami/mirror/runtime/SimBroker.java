@@ -40,7 +40,6 @@ import org.apache.kafka.common.Uuid;
 
 /** The broker around a simulated mirror: metadata, journal and logs survive its crashes. Every append is checked against the source. */
 final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
-    final SimAcls acls = new SimAcls();
 
     final Map<String, Map<String, String>> configs = new HashMap<>();
     final Map<String, String> defaults = new HashMap<>(Map.of("retention.ms", "1000"));
@@ -57,6 +56,7 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
     private final Sim sim;
     private final SimSource source;
     final Map<String, LocalTopic> topics = new TreeMap<>();
+    final SimAcls acls = new SimAcls(topics);
     final Map<MirrorPartition, PartitionState> states = new HashMap<>();
     final Map<MirrorPartition, SimLog> logs = new HashMap<>();
     final Map<MirrorPartition, Map<Long, Long>> salvaged = new HashMap<>();
@@ -593,7 +593,9 @@ final class SimBroker implements LocalPartitions, LocalCluster, MirrorJournal {
 
     @Override
     public Collection<LocalTopic> topicsOf(String mirror) {
-        return List.copyOf(topics.values());
+        return topics.values().stream()
+                .filter(topic -> mirror.equals(topic.mirror()))
+                .toList();
     }
 
     private <T> CompletionStage<T> change(Supplier<T> work) {

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -152,6 +153,9 @@ final class SimClient implements ClusterClient {
         }
         if (request instanceof DescribeAclsRequestData) {
             return later(anyUp(), () -> reply(source.acls, 100));
+        }
+        if (request instanceof ApiVersionsRequestData) {
+            return later(anyUp(), () -> reply(source.versions, 100));
         }
         if (request instanceof DescribeUserScramCredentialsRequestData) {
             return later(anyUp(), () -> reply(new DescribeUserScramCredentialsResponseData(), 100));

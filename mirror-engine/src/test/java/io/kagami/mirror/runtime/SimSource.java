@@ -16,12 +16,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /** A scripted source cluster: what its logs hold, who leads, who is up, and what it tells wrongly. */
 final class SimSource {
     /** The response to DescribeAcls. */
+    ApiVersionsResponseData versions = new ApiVersionsResponseData();
+
     DescribeAclsResponseData acls = new DescribeAclsResponseData();
 
     static final String CLUSTER_ID = "source-cluster";

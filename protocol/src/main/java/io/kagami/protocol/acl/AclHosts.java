@@ -2,7 +2,13 @@ package io.kagami.protocol.acl;
 
 import io.netty.util.NetUtil;
 import java.math.BigInteger;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.stream.Stream;
 
 /** Matches the host of an ACL: the wildcard, an IP address, or a CIDR range. Host names are never resolved. */
 public final class AclHosts {
@@ -26,12 +32,50 @@ public final class AclHosts {
                             new Subnet(new BigInteger(1, address).shiftRight(hostBits), address.length, hostBits));
         }
 
+        /** Its first address, and the one after its last. */
+        List<String> firstAndNext() {
+            return Stream.of(network, network.add(BigInteger.ONE))
+                    .map(number -> number.shiftLeft(hostBits))
+                    .filter(address -> address.bitLength() <= addressBytes * Byte.SIZE)
+                    .map(this::text)
+                    .toList();
+        }
+
+        /** As {@code InetAddress.getHostAddress()} writes it. */
+        private String text(BigInteger address) {
+            boolean ipv4 = addressBytes == Integer.BYTES;
+            int bits = ipv4 ? Byte.SIZE : Short.SIZE;
+            StringJoiner text = new StringJoiner(ipv4 ? "." : ":");
+            for (int shift = addressBytes * Byte.SIZE - bits; shift >= 0; shift -= bits) {
+                int part = address.shiftRight(shift).intValue() & ((1 << bits) - 1);
+                text.add(ipv4 ? Integer.toString(part) : Integer.toHexString(part));
+            }
+            return text.toString();
+        }
+
         boolean contains(String client) {
             byte[] address = NetUtil.createByteArrayFromIpAddressString(client);
             return address != null
                     && address.length == addressBytes
                     && new BigInteger(1, address).shiftRight(hostBits).equals(network);
         }
+    }
+
+    public static boolean isRange(String host) {
+        return host.contains("/");
+    }
+
+    /** Client addresses such that every other address matches the same of these hosts as one of them. */
+    public static Set<String> samples(Collection<String> hosts) {
+        Set<String> samples = new HashSet<>();
+        Stream.concat(Stream.of("0.0.0.0/0", "::/0"), hosts.stream()).distinct().forEach(host -> {
+            byte[] single = NetUtil.createByteArrayFromIpAddressString(host);
+            Optional<Subnet> subnet = isRange(host)
+                    ? Subnet.parse(host)
+                    : Optional.ofNullable(single).map(bytes -> new Subnet(new BigInteger(1, bytes), bytes.length, 0));
+            subnet.ifPresent(found -> samples.addAll(found.firstAndNext()));
+        });
+        return samples;
     }
 
     static boolean isValid(String host) {

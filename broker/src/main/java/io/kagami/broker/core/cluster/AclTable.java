@@ -2,6 +2,7 @@ package io.kagami.broker.core.cluster;
 
 import io.kagami.broker.core.cluster.ClusterRecord.AclsChanged;
 import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclOwners;
 import io.kagami.protocol.acl.AclResource;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -20,7 +21,7 @@ import java.util.stream.Stream;
  */
 public final class AclTable {
     /** The owner of ACLs created by a client. No mirror can have this name. */
-    public static final String MANUAL = "";
+    public static final String MANUAL = AclOwners.MANUAL;
 
     public static final AclTable EMPTY = new AclTable(ChunkedMap.empty(), ChunkedMap.empty(), new BitSet());
 
@@ -67,6 +68,13 @@ public final class AclTable {
         return entries.getOrDefault(Key.of(acl), Map.of()).getOrDefault(acl, Set.of());
     }
 
+    /** A copy. */
+    public Map<Acl, Set<String>> owners() {
+        Map<Acl, Set<String>> all = new HashMap<>();
+        entries.values().forEach(all::putAll);
+        return all;
+    }
+
     public Set<Acl> ownedBy(String owner) {
         return stream().filter(acl -> owners(acl).contains(owner)).collect(Collectors.toSet());
     }
@@ -111,12 +119,12 @@ public final class AclTable {
         return table;
     }
 
-    /** ACLs that only the deleted mirror owns become manual, because clients that failed over need them. The others follow their other owners. */
-    AclTable withoutMirror(String mirror) {
+    /** ACLs that only the deleted mirror owns go to the heir, because clients that failed over need them. The others follow their other owners. */
+    AclTable withoutMirror(String mirror, String heir) {
         List<Acl> owned = List.copyOf(ownedBy(mirror));
         List<Acl> orphans =
                 owned.stream().filter(acl -> owners(acl).size() == 1).toList();
-        return apply(new AclsChanged(MANUAL, orphans, List.of())).apply(new AclsChanged(mirror, List.of(), owned));
+        return apply(new AclsChanged(heir, orphans, List.of())).apply(new AclsChanged(mirror, List.of(), owned));
     }
 
     AclTable withOwners(Acl acl, Collection<String> owners) {

@@ -22,6 +22,7 @@ import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicGrown;
 import io.kagami.mirror.core.Desired;
 import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.acl.AclOwners;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -85,6 +86,12 @@ public final class ClusterRules {
             return ReplicationRules.checkMirrorsPossible(state).orElseGet(() -> newMirror(state, r.name()));
         } else if (record instanceof MirrorConfigChanged r) {
             return state.mirrors().containsKey(r.mirror()) ? null : unknownMirror(r.mirror());
+        } else if (record instanceof AclsChanged r && AclOwners.isSystem(r.owner())) {
+            return state.brokers().tracksDamage()
+                    ? null
+                    : Refusal.of(
+                            Errors.UNSUPPORTED_VERSION,
+                            "This needs the same release on every node; finish the upgrade first.");
         } else if (record instanceof AclsChanged r) {
             return r.owner().equals(AclTable.MANUAL) || state.mirrors().containsKey(r.owner())
                     ? null

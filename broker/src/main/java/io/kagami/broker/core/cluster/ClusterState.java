@@ -23,6 +23,7 @@ import io.kagami.broker.core.cluster.ClusterRecord.TopicGrown;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.acl.AclOwners;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -367,8 +368,11 @@ public final class ClusterState implements ClusterImage {
             } else if (record instanceof SourceIdsLearned r) {
                 r.ids().stream().filter(each -> names.containsKey(each.id())).forEach(each -> learn(r.mirror(), each));
             } else if (record instanceof MirrorDeleted r) {
+                String source = mirrors.get(r.name()).sourceClusterId();
+                String heir =
+                        source != null && brokers.tracksDamage() ? AclOwners.deletedMirrorOf(source) : AclOwners.MANUAL;
                 deleteMirror(r.name());
-                security = security.with(security.acls().withoutMirror(r.name()));
+                security = security.with(security.acls().withoutMirror(r.name(), heir));
             } else if (record instanceof ClusterRecord.SecurityChange r) {
                 security = security.apply(r);
             } else if (record instanceof TopicAdopted r) {

@@ -3,19 +3,13 @@ package io.kagami.broker.core.security;
 import static io.kagami.protocol.acl.AclResource.CLUSTER;
 import static io.kagami.protocol.acl.AclResource.CLUSTER_MIRROR;
 import static io.kagami.protocol.acl.AclResource.TOPIC;
-import static org.apache.kafka.common.acl.AclOperation.ALTER;
-import static org.apache.kafka.common.acl.AclOperation.ALTER_CONFIGS;
 import static org.apache.kafka.common.acl.AclOperation.CLUSTER_ACTION;
-import static org.apache.kafka.common.acl.AclOperation.DELETE;
-import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
-import static org.apache.kafka.common.acl.AclOperation.DESCRIBE_CONFIGS;
-import static org.apache.kafka.common.acl.AclOperation.READ;
 import static org.apache.kafka.common.acl.AclOperation.WRITE;
 
 import io.kagami.broker.core.cluster.AclTable;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.protocol.acl.Acl;
-import io.kagami.protocol.acl.AclHosts;
+import io.kagami.protocol.acl.AclDecision;
 import io.kagami.protocol.acl.AclResource;
 import java.util.Set;
 import org.apache.kafka.common.acl.AclOperation;
@@ -46,26 +40,7 @@ public record Authorizer(Set<String> superUsers, boolean allowIfNoAcl) {
     }
 
     private static boolean decide(AclTable.Matches matches, Client client, AclOperation operation) {
-        boolean allowed = false;
-        for (Acl acl : matches.acls()) {
-            if (appliesTo(acl, operation) && AclHosts.matches(acl.host(), client.host())) {
-                if (acl.denies()) {
-                    return false;
-                }
-                allowed = true;
-            }
-        }
-        return allowed;
-    }
-
-    private static boolean appliesTo(Acl acl, AclOperation operation) {
-        return acl.operation() == operation
-                || switch (acl.operation()) {
-                    case ALL -> true;
-                    case READ, WRITE, DELETE, ALTER -> operation == DESCRIBE && !acl.denies();
-                    case ALTER_CONFIGS -> operation == DESCRIBE_CONFIGS && !acl.denies();
-                    default -> false;
-                };
+        return AclDecision.allows(matches.acls(), client.host(), operation);
     }
 
     /** Whether some topic name exists that the client may write to. That is enough to get a producer ID. */
@@ -75,7 +50,7 @@ public record Authorizer(Set<String> superUsers, boolean allowIfNoAcl) {
         String unnamed = "?";
         return allows(acls, client, WRITE, TOPIC, unnamed)
                 || acls.stream()
-                        .filter(acl -> acl.type() == TOPIC && !acl.denies() && appliesTo(acl, WRITE))
+                        .filter(acl -> acl.type() == TOPIC && !acl.denies() && AclDecision.appliesTo(acl, WRITE))
                         .filter(acl -> acl.principal().equals(client.principal())
                                 || acl.principal().equals(Acl.ANY_USER))
                         .anyMatch(acl -> allows(

@@ -1,0 +1,131 @@
+package io.kagami.mirror.core.acl;
+
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclOwners;
+import io.kagami.protocol.acl.AclResource;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * What one round of the ACL sync changes.
+ *
+ * @param changes to be stored in this order, so that no DENY ends before the ALLOWs that it restricts
+ * @param stale ACLs of this mirror that the source no longer has, but that are kept
+ */
+public record AclPlan(List<Change> changes, List<Acl> stale) {
+    /** An ACL exists while it has an owner. */
+    public record Change(String owner, List<Acl> added, List<Acl> removed) {}
+
+    private record Holding(String owner, Acl acl) {}
+
+    /** Removes the locks of these topics. */
+    public static List<Change> unlock(DestinationAcls destination, Set<String> topics) {
+        List<Acl> locks = select(destination.ownedBy(AclOwners.LOCK), lock -> topics.contains(lock.name()));
+        return locks.isEmpty() ? List.of() : List.of(new Change(AclOwners.LOCK, List.of(), locks));
+    }
+
+    /**
+     * ACLs that are not selected, or that name a topic that is writable on the destination, are neither added nor removed. A DENY is the
+     * exception: it is added with a new ALLOW that it restricts, and kept as long as a stale one.
+     */
+    public static AclPlan of(SourceAcls listed, DestinationAcls destination, AclScope scope) {
+        Set<Acl> source = effective(listed, destination);
+        Set<Acl> owned = destination.ownedBy(scope.mirror());
+        Predicate<Acl> follows = scope.selected().and(acl -> !namesWritableTopic(acl, destination, scope));
+        List<Acl> missing = select(source, acl -> !owned.contains(acl));
+        List<Acl> added = select(missing, follows.or(scope.selected().and(restrictsAnyOf(select(missing, follows)))));
+
+        Set<String> running = destination.topics().values().stream()
+                .filter(DestinationAcls.Topic::mirrored)
+                .map(DestinationAcls.Topic::mirror)
+                .collect(Collectors.toSet());
+        List<Holding> released = new ArrayList<>();
+        List<Acl> kept = new ArrayList<>();
+        for (Acl acl : select(destination.owners().keySet(), each -> !source.contains(each))) {
+            for (String owner : destination.owners().get(acl)) {
+                boolean own = owner.equals(scope.mirror());
+                boolean inactive = !running.contains(owner);
+                Holding holding = new Holding(owner, acl);
+                if (own ? follows.test(acl) : isRevoked(holding, inactive, destination, scope)) {
+                    released.add(holding);
+                } else if (own || (inactive && destination.isOfSource(owner, scope.sourceClusterId()))) {
+                    kept.add(acl);
+                }
+            }
+        }
+        Predicate<Acl> stillNeeded = restrictsAnyOf(kept);
+        List<Change> changes = new ArrayList<>();
+        if (!added.isEmpty()) {
+            changes.add(new Change(scope.mirror(), added, List.of()));
+        }
+        changes.addAll(removals(released, acl -> !acl.denies()));
+        changes.addAll(removals(released, acl -> acl.denies() && !stillNeeded.test(acl)));
+        changes.addAll(unlock(destination, scope.topics()));
+        return new AclPlan(
+                changes, select(owned, acl -> !source.contains(acl) && (!follows.test(acl) || stillNeeded.test(acl))));
+    }
+
+    /** An ACL that decides nothing on the destination is needed only where a resource without ACLs is open to everyone. */
+    private static Set<Acl> effective(SourceAcls listed, DestinationAcls destination) {
+        return listed.acls().stream()
+                .filter(acl -> destination.allowIfNoAcl()
+                        || !(destination.superUsers().contains(acl.principal())
+                                || acl.host().equals(SourceAcls.NO_HOST)))
+                .collect(Collectors.toSet());
+    }
+
+    /** A topic that has failed over, from any mirror, or that was created on the destination, is no longer the source's to control. */
+    private static boolean namesWritableTopic(Acl acl, DestinationAcls destination, AclScope scope) {
+        DestinationAcls.Topic topic = namesTopic(acl) ? destination.topics().get(acl.name()) : null;
+        return topic != null && !topic.mirrored() && !scope.topics().contains(acl.name());
+    }
+
+    private static boolean namesTopic(Acl acl) {
+        return acl.type() == AclResource.TOPIC && !acl.isPrefixed() && !acl.isWildcard();
+    }
+
+    /**
+     * Whether another mirror's ACL, which this source lacks, must go. A stopped or deleted mirror no longer follows its source, so this mirror
+     * does that for the resources that it covers. Of another source's ACLs it removes only the ALLOWs that name one of its topics, because
+     * applications that have failed over need the others.
+     */
+    private static boolean isRevoked(Holding holding, boolean inactive, DestinationAcls destination, AclScope scope) {
+        Acl acl = holding.acl();
+        boolean ofMirror =
+                !holding.owner().equals(AclOwners.MANUAL) && !holding.owner().equals(AclOwners.LOCK);
+        if (!ofMirror || !scope.selected().test(acl) || !scope.touches(acl)) {
+            return false;
+        }
+        if (!destination.isOfSource(holding.owner(), scope.sourceClusterId())) {
+            return inactive && namesTopic(acl) && !acl.denies();
+        }
+        // A running mirror has kept the ACLs of a topic that was writable until this start.
+        DestinationAcls.Topic topic = namesTopic(acl) ? destination.topics().get(acl.name()) : null;
+        return inactive || (topic != null && !topic.mirrored());
+    }
+
+    private static List<Change> removals(List<Holding> released, Predicate<Acl> condition) {
+        Map<String, List<Acl>> byOwner = released.stream()
+                .filter(holding -> condition.test(holding.acl()))
+                .collect(Collectors.groupingBy(
+                        Holding::owner, TreeMap::new, Collectors.mapping(Holding::acl, Collectors.toList())));
+        return byOwner.entrySet().stream()
+                .map(owner -> new Change(owner.getKey(), List.of(), owner.getValue()))
+                .toList();
+    }
+
+    private static Predicate<Acl> restrictsAnyOf(Collection<Acl> acls) {
+        List<Acl> allows = acls.stream().filter(acl -> !acl.denies()).toList();
+        return acl -> acl.denies() && allows.stream().anyMatch(acl::overlaps);
+    }
+
+    private static List<Acl> select(Collection<Acl> acls, Predicate<Acl> condition) {
+        return acls.stream().filter(condition).sorted().toList();
+    }
+}

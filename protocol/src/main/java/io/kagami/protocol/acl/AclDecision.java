@@ -1,0 +1,59 @@
+package io.kagami.protocol.acl;
+
+import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
+import static org.apache.kafka.common.acl.AclOperation.DESCRIBE_CONFIGS;
+
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.kafka.common.acl.AclOperation;
+
+/** The rule of Kafka's StandardAuthorizer for a resource that has ACLs: a DENY overrides any ALLOW, and the default is to deny. */
+public final class AclDecision {
+    private static final Set<AclOperation> OPERATIONS =
+            EnumSet.complementOf(EnumSet.of(AclOperation.UNKNOWN, AclOperation.ANY, AclOperation.ALL));
+
+    private AclDecision() {}
+
+    /** @param acls those that cover the resource and apply to the principal */
+    public static boolean allows(List<Acl> acls, String host, AclOperation operation) {
+        boolean allowed = false;
+        for (Acl acl : acls) {
+            if (appliesTo(acl, operation) && AclHosts.matches(acl.host(), host)) {
+                if (acl.denies()) {
+                    return false;
+                }
+                allowed = true;
+            }
+        }
+        return allowed;
+    }
+
+    /**
+     * Whether the destination allows what the source denies, for some host and operation that the suspect applies to. Both lists are those of one
+     * principal and resource.
+     */
+    public static boolean allowsMore(Acl suspect, List<Acl> source, List<Acl> destination) {
+        List<String> hosts = Stream.concat(source.stream(), destination.stream())
+                .map(Acl::host)
+                .toList();
+        return AclHosts.samples(hosts).stream()
+                .filter(host -> AclHosts.matches(suspect.host(), host))
+                .anyMatch(host -> OPERATIONS.stream()
+                        .anyMatch(operation -> appliesTo(suspect, operation)
+                                && allows(destination, host, operation)
+                                && !allows(source, host, operation)));
+    }
+
+    /** An ALLOW of an operation also applies to the describe operation that it implies. */
+    public static boolean appliesTo(Acl acl, AclOperation operation) {
+        return acl.operation() == operation
+                || switch (acl.operation()) {
+                    case ALL -> true;
+                    case READ, WRITE, DELETE, ALTER -> operation == DESCRIBE && !acl.denies();
+                    case ALTER_CONFIGS -> operation == DESCRIBE_CONFIGS && !acl.denies();
+                    default -> false;
+                };
+    }
+}

@@ -1,0 +1,40 @@
+package io.kagami.protocol.acl;
+
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+
+/** The owners of ACLs other than mirrors, which own them under their names. No mirror can have one of these names. They are stored. */
+public final class AclOwners {
+    /** Owns the ACLs that a client created. */
+    public static final String MANUAL = "";
+
+    private static final String SYSTEM = "/";
+
+    /** Owns the DENY that locks a mirror topic until the source's ACLs are synced. */
+    public static final String LOCK = SYSTEM + "lock";
+
+    private AclOwners() {}
+
+    /** Denies everything to all but the super users, until the source's ACLs for the topic are known. */
+    public static Acl lockOf(String topic) {
+        return new Acl(
+                AclResource.TOPIC,
+                topic,
+                PatternType.LITERAL,
+                Acl.ANY_USER,
+                Acl.WILDCARD,
+                AclOperation.ALL,
+                AclPermissionType.DENY);
+    }
+
+    /** Owns the ACLs that deleted mirrors of this source cluster left behind. */
+    public static String deletedMirrorOf(String sourceClusterId) {
+        return SYSTEM + "deleted/" + sourceClusterId;
+    }
+
+    /** Whether this is {@link #LOCK} or a deleted mirror. Both exist from metadata version 5. */
+    public static boolean isSystem(String owner) {
+        return owner.startsWith(SYSTEM);
+    }
+}
