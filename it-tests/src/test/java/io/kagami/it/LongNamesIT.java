@@ -92,7 +92,8 @@ class LongNamesIT {
         kagami.start();
         assertOffsets();
         joinWithALongMemberId();
-        try (KafkaConsumer<byte[], byte[]> consumer = SecuredClients.consumer(client.with("group.id", name('c', 0))
+        try (KafkaConsumer<byte[], byte[]> consumer = SecuredClients.consumer(longClientId()
+                        .with("group.id", name('c', 0))
                         .with("group.instance.id", "i".repeat(249))
                         .with("enable.auto.commit", "false"));
                 Operator operator = new Operator(client)) {
@@ -108,12 +109,17 @@ class LongNamesIT {
         }
         Eventually.succeeds(SOON, this::assertReceipts);
         try (KafkaProducer<byte[], byte[]> producer =
-                SecuredClients.producer(client.with("transactional.id", name('x', 0)))) {
+                SecuredClients.producer(client.with("client.id", "producer").with("transactional.id", name('x', 0)))) {
             producer.initTransactions();
             producer.beginTransaction();
             TOPICS.forEach(topic -> producer.send(new ProducerRecord<>(topic, Fill.bytes("after the failover"))));
             producer.commitTransaction();
         }
+    }
+
+    /** A SASL listener accepts only small requests before the login, so the longest client ID needs the other listener. */
+    private ClientProperties longClientId() {
+        return ClientProperties.of("bootstrap.servers", kagami.bootstrap()).with("client.id", name('k', 0));
     }
 
     private void startSource() {
@@ -156,7 +162,6 @@ class LongNamesIT {
         tokenFile = Files.writeString(kagami.dir().resolve("token"), tokens.issue(PRINCIPAL));
         client = ClientProperties.of("bootstrap.servers", secured)
                 .with("security.protocol", "SASL_PLAINTEXT")
-                .with("client.id", name('k', 0))
                 .sasl("OAUTHBEARER", Jaas.of(Jaas.OAUTH, Map.of()))
                 .with("sasl.oauthbearer.token.endpoint.url", "file:" + tokenFile)
                 .with("sasl.login.callback.handler.class", OAuthBearerLoginCallbackHandler.class.getName());

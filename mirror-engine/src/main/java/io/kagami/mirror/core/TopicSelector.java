@@ -41,7 +41,8 @@ public final class TopicSelector {
 
     public boolean includes(String topic) {
         for (Pattern pattern : include) {
-            if (pattern.matches(topic)) {
+            // The default for groups, whose IDs can be long enough for a match to take milliseconds.
+            if (pattern.pattern().equals(".*") || pattern.matches(topic)) {
                 return true;
             }
         }

@@ -127,6 +127,8 @@ public final class GroupComparison {
         List<Row> rows = new ArrayList<>();
         partitions.forEach((group, all) -> {
             Standing standing = groups.getOrDefault(group, Standing.NONE);
+            // Once for each group: matching the longest ID takes milliseconds.
+            boolean selected = mirror.config().syncs().groups().matches(group);
             for (At at : all) {
                 SyncedOffsets.Key key = new SyncedOffsets.Key(group, ids.get(at.topic()), at.partition());
                 SyncedOffset last = synced.get(key);
@@ -138,8 +140,7 @@ public final class GroupComparison {
                                 < starts.get(at.topic()).leftOut(at.partition()).endOffset()) {
                     difference = GroupDifference.LEFT_OUT;
                 }
-                boolean named =
-                        difference != null && mirror.config().syncs().groups().matches(group);
+                boolean named = difference != null && selected;
                 if (offset >= 0 || named) {
                     boolean atLogStart = Optional.ofNullable(statuses.get(at))
                             .flatMap(PartitionStatus::log)

@@ -74,12 +74,16 @@ final class OffsetClamp {
                 mirror.groups().standings(topics.keySet()),
                 groups -> {
                     OffsetCommits commits = new OffsetCommits(mirror, leaders);
+                    // Once for each group: matching the longest ID takes milliseconds.
+                    Map<String, Boolean> selected = new HashMap<>();
                     topics.forEach((topic, id) -> synced.forEach(id, (key, last) -> {
                         Request request = requests.get(new At(topic, key.partition()));
                         if (request != null) {
                             decide(
                                     request,
                                     key.group(),
+                                    selected.computeIfAbsent(
+                                            key.group(), mirror.config().syncs().groups()::matches),
                                     groups.getOrDefault(key.group(), Standing.NONE),
                                     last,
                                     commits);
@@ -91,7 +95,13 @@ final class OffsetClamp {
                 failed);
     }
 
-    private void decide(Request request, String group, Standing standing, SyncedOffset last, OffsetCommits commits) {
+    private void decide(
+            Request request,
+            String group,
+            boolean selected,
+            Standing standing,
+            SyncedOffset last,
+            OffsetCommits commits) {
         PartitionStatus part = request.part();
         Committed current = standing.offsets().get(part.at());
         if (current == null) {
@@ -102,9 +112,8 @@ final class OffsetClamp {
             failures.put(part.id().topic(), "the log of partition " + part.id().partition() + " is offline");
             return;
         }
-        boolean follows = !standing.subscribed().contains(part.id().topic())
-                && !Lifecycle.neverAligned(part.state())
-                && mirror.config().syncs().groups().matches(group);
+        boolean follows =
+                !standing.subscribed().contains(part.id().topic()) && !Lifecycle.neverAligned(part.state()) && selected;
         long offset =
                 GroupRules.atStop(last, current.offset(), follows, request.mirroredEnd(), FencedOffset.range(log));
         if (offset != current.offset()) {

@@ -60,12 +60,7 @@ final class ShapeCursor {
     boolean skipAscii(int bytes, String name) {
         int from = at;
         skip(bytes, name);
-        for (int i = from; i < at; i++) {
-            if (buf.getByte(i) < 0) {
-                return false;
-            }
-        }
-        return true;
+        return buf.forEachByte(from, bytes, value -> value >= 0) < 0;
     }
 
     byte int8(String name) {
