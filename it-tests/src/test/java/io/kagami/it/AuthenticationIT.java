@@ -133,6 +133,16 @@ class AuthenticationIT {
                 });
     }
 
+    @Test
+    void aClientIdOfTheMaximumLengthCanLogIn() throws Exception {
+        ClientProperties client = kagami.client("SASL_SSL").with(kagami.createUser("SCRAM-SHA-512", "long-id"));
+        kagami.allowAll("long-id", "long-id");
+        SecuredClients.write(client, "long-id", Fill.bytes("value"));
+
+        assertThat(SecuredClients.read(client.with("client.id", "c".repeat(Short.MAX_VALUE)), "long-id", "long-id"))
+                .isEqualTo(Fill.bytes("value"));
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"MTLS", "OPTIONAL", "JDK"})
     void aClientCertificateIsMappedToAUser(String listener) throws Exception {

@@ -117,7 +117,6 @@ class LongNamesIT {
         }
     }
 
-    /** A SASL listener accepts only small requests before the login, so the longest client ID needs the other listener. */
     private ClientProperties longClientId() {
         return ClientProperties.of("bootstrap.servers", kagami.bootstrap()).with("client.id", name('k', 0));
     }

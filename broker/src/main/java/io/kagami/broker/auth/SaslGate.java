@@ -18,6 +18,12 @@ final class SaslGate extends ChannelInboundHandlerAdapter {
     /** For requests that carry no token. */
     private static final int SMALL_FRAME_BYTES = 4096;
 
+    /** Behind the API key, the version and the correlation ID. */
+    private static final int CLIENT_ID_POSITION = 8;
+
+    /** Every request repeats the client ID, and a login takes at most this many. */
+    private static final int CLIENT_IDS_MAX = 8;
+
     private final SaslSession sasl;
     private int framesLeft = FRAMES_MAX;
     private long bytesLeft;
@@ -31,7 +37,8 @@ final class SaslGate extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf frame = (ByteBuf) message;
         try {
-            bytesLeft -= frame.readableBytes();
+            boolean repeatsClientId = !sasl.expectsBareTokens() && FRAMES_MAX - framesLeft < CLIENT_IDS_MAX;
+            bytesLeft -= repeatsClientId ? bytesWithoutClientId(frame) : frame.readableBytes();
             if (--framesLeft < 0 || bytesLeft < 0) {
                 sasl.abort("too much data before authentication");
             } else if (sasl.expectsBareTokens()) {
@@ -46,11 +53,17 @@ final class SaslGate extends ChannelInboundHandlerAdapter {
         }
     }
 
+    private static int bytesWithoutClientId(ByteBuf frame) {
+        int rest = frame.readableBytes() - CLIENT_ID_POSITION - Short.BYTES;
+        int clientIdBytes = rest < 0 ? 0 : frame.getShort(frame.readerIndex() + CLIENT_ID_POSITION);
+        return frame.readableBytes() - Math.max(0, Math.min(clientIdBytes, rest));
+    }
+
     private static boolean isAllowed(ByteBuf frame) {
         int key = frame.readableBytes() < Short.BYTES ? -1 : frame.getShort(frame.readerIndex());
         return key == ApiKeys.SASL_AUTHENTICATE.id
                 || ((key == ApiKeys.API_VERSIONS.id || key == ApiKeys.SASL_HANDSHAKE.id)
-                        && frame.readableBytes() <= SMALL_FRAME_BYTES);
+                        && bytesWithoutClientId(frame) <= SMALL_FRAME_BYTES);
     }
 
     /** Version 0 cannot report an error, and sends nothing when the mechanism has no final token. */
