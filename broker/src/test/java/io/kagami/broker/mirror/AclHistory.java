@@ -101,7 +101,8 @@ final class AclHistory {
     }
 
     private void sync(Mirror mirror, Set<String> topics) {
-        for (AclPlan.Change change : AclPlan.of(mirror.source().listing(), snapshot(), scope(mirror, topics))
+        for (AclPlan.Change change : AclPlan.of(
+                        mirror.source().listing(), snapshot(), scope(mirror, topics), AclPlan.Evidence.CURRENT)
                 .changes()) {
             AclBatches.split(new AclsChanged(change.owner(), change.added(), change.removed()))
                     .forEach(this::apply);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which ACLs of a mirror that has failed over stay, while another mirror runs. */
+/** Which ACLs of a mirror that has failed over stay, while another one runs. */
 class AclOwnershipTest {
     private static final Acl ORDERS = allow("orders", PatternType.LITERAL);
     private static final Acl ORDERS_PREFIX = allow("ord", PatternType.PREFIXED);
@@ -91,5 +91,29 @@ class AclOwnershipTest {
 
         assertThat(history.compare(first).otherTopics())
                 .isEqualTo(Map.of(ALL_TOPICS, "ordinals", ORDERS_PREFIX, "ordinals"));
+    }
+
+    @Test
+    void aMirrorThatCannotSyncKeepsNoAllowForTheTopicsOfAnother() {
+        history.start(first, "orders");
+        Mirror second = new Mirror("second", first.source(), "");
+        history.start(second, "payments");
+        first.source().acls().clear();
+
+        history.sync(second);
+
+        assertThat(stored()).containsExactlyInAnyOrder(ORDERS, ORDERS_PREFIX);
+    }
+
+    @Test
+    void aRevokedAllowThatTheFiltersKeepIsADifference() {
+        failOver(true);
+        first.source().acls().clear();
+        Mirror second = new Mirror("second", first.source(), "TOPIC");
+
+        history.start(second, "payments");
+
+        assertThat(history.compare(second).revokedAllows()).containsExactlyInAnyOrder(PAYMENTS, ALL_TOPICS);
+        assertThat(history.report(second).differences()).hasSize(1);
     }
 }

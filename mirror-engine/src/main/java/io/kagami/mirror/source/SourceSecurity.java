@@ -1,15 +1,20 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.core.acl.SourceAcls;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.protocol.ApiVersionsAnswer;
 import io.kagami.protocol.acl.AclFilter;
 import io.kagami.protocol.acl.AclMessages;
+import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.security.ScramCredentials;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
@@ -78,6 +83,24 @@ public record SourceSecurity(SourceCluster source) {
                     }
                 },
                 failed);
+    }
+
+    /** Finds those of the topics that the source does not show, or has under another ID. */
+    public void vanished(List<LocalTopic> topics, Consumer<Set<String>> ok, Consumer<Throwable> failed) {
+        source.metadata(
+                topics.stream().map(LocalTopic::name).toList(),
+                metadata -> ok.accept(topics.stream()
+                        .filter(topic -> !isSame(topic, metadata.topics().get(topic.name())))
+                        .map(LocalTopic::name)
+                        .collect(Collectors.toSet())),
+                failed);
+    }
+
+    private static boolean isSame(LocalTopic topic, ClusterMetadata.Topic found) {
+        return found != null
+                && found.errorCode() == 0
+                && (Uuid.ZERO_UUID.equals(topic.sourceTopicId())
+                        || found.topicId().equals(topic.sourceTopicId()));
     }
 
     /** Fails with UnsupportedVersionException before Kafka 2.7, which cannot list them. */

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Describes how the destination's authorizer decides otherwise than the source's.
@@ -58,8 +59,10 @@ public record AccessReport(List<String> differences, List<String> warnings) {
                 Acl::toString);
         add(
                 differences,
-                "ACLs deleted on the source are kept, because of the ACL filters or a writable topic: ",
-                stale,
+                "ACLs deleted on the source are kept, because of the ACL filters, or a topic that is writable or no longer on the source: ",
+                Stream.concat(found.revokedAllows().stream(), stale.stream())
+                        .distinct()
+                        .toList(),
                 Acl::toString);
 
         List<String> warnings = new ArrayList<>();

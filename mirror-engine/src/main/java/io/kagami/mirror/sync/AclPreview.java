@@ -43,7 +43,7 @@ public record AclPreview(MirrorContext mirror, SourceCluster source, Collection<
                 listed.clusterId(),
                 Stream.concat(destination.mirroredBy(mirror.name()).stream(), topics.stream())
                         .toList());
-        AclPlan plan = AclPlan.of(listed, destination, scope);
+        AclPlan plan = AclPlan.of(listed, destination, scope, AclPlan.Evidence.CURRENT);
         return AccessReport.of(
                 listed, plan.stale(), AccessComparison.of(listed, destination.after(plan.changes()), scope));
     }

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
@@ -124,8 +125,9 @@ final class AclSync implements AclGate {
             inactive(done);
             return;
         }
+        Set<Acl> older = local.hasAuthorizer() ? local.snapshot().owners().keySet() : Set.of();
         source.acls(
-                listing -> apply(listing, covered(started), outcome -> listCredentials(outcome, done)),
+                listing -> apply(listing, older, covered(started), outcome -> listCredentials(outcome, done)),
                 failure -> done.with(listingFailed(failure)));
     }
 
@@ -173,7 +175,7 @@ final class AclSync implements AclGate {
         return notApplicable("the destination has no authorizer");
     }
 
-    private void apply(Optional<SourceAcls> listing, List<String> topics, SyncTimer.Done done) {
+    private void apply(Optional<SourceAcls> listing, Set<Acl> older, List<String> topics, SyncTimer.Done done) {
         if (topics.isEmpty()) {
             inactive(done);
         } else if (listing.isEmpty()) {
@@ -184,22 +186,43 @@ final class AclSync implements AclGate {
             access = AccessReport.withoutAuthorizer(listing.get());
             done.with(notApplicable("the destination has no authorizer"));
         } else {
-            AclScope scope = scope(mirror, listing.get().clusterId(), topics);
-            AclPlan plan = AclPlan.of(listing.get(), local.snapshot(), scope);
-            store(
-                    plan.changes(),
-                    () -> {
-                        DestinationAcls destination = local.snapshot();
-                        sourceAcls = listing.get();
-                        stale = plan.stale();
-                        access = compare(destination, scope);
-                        done.with(SyncTimer.Outcome.of(
-                                null,
-                                List.of("synced ACLs: "
-                                        + destination.ownedBy(mirror.name()).size())));
-                    },
-                    done);
+            follow(listing.get(), older, scope(mirror, listing.get().clusterId(), topics), done);
         }
+    }
+
+    /** The topics are looked up after the listing, so one that was deleted before its ACLs is found missing. */
+    private void follow(SourceAcls listed, Set<Acl> older, AclScope scope, SyncTimer.Done done) {
+        DestinationAcls destination = local.snapshot();
+        Function<Set<String>, AclPlan> planner =
+                vanished -> AclPlan.of(listed, destination, scope, new AclPlan.Evidence(older::contains, vanished));
+        AclPlan plan = planner.apply(Set.of());
+        List<LocalTopic> opened = plan.opened().stream()
+                .flatMap(name -> mirror.cluster().topic(name).stream())
+                .toList();
+        if (opened.isEmpty()) {
+            store(plan, listed, scope, done);
+        } else {
+            source.vanished(
+                    opened,
+                    vanished -> store(planner.apply(vanished), listed, scope, done),
+                    failure -> done.with(listingFailed(failure)));
+        }
+    }
+
+    private void store(AclPlan plan, SourceAcls listed, AclScope scope, SyncTimer.Done done) {
+        store(
+                plan.changes(),
+                () -> {
+                    DestinationAcls destination = local.snapshot();
+                    sourceAcls = listed;
+                    stale = plan.stale();
+                    access = compare(destination, scope);
+                    done.with(SyncTimer.Outcome.of(
+                            null,
+                            List.of("synced ACLs: "
+                                    + destination.ownedBy(mirror.name()).size())));
+                },
+                done);
     }
 
     private void store(List<AclPlan.Change> changes, Runnable stored, SyncTimer.Done failed) {

@@ -160,6 +160,34 @@ class AclSimulationTest {
         assertThat(aclsWhenStarted(topic)).containsExactlyInAnyOrder(WIDE, deny);
     }
 
+    @ParameterizedTest
+    @CsvSource({"DENY, false", "ALLOW, true"})
+    void theAclsThatProtectATopicStayIfTheSourceHasDeletedTheTopicToo(
+            AclPermissionType permission, boolean allowIfNoAcl) {
+        world.broker.acls.allowIfNoAcl = allowIfNoAcl;
+        Acl ofDeleted = acl("t0", "bob", permission);
+        start(ofDeleted, acl("t1", "bob", permission));
+
+        world.source.topics.remove("t0");
+        onSource();
+        world.run(2 * ROUND_MS);
+
+        assertThat(synced()).containsExactly(allowIfNoAcl ? AclOwners.closureOf("t0") : ofDeleted);
+    }
+
+    @Test
+    void aTopicThatHasFailedOverIsNotOpenedByTheLossOfItsLastAcl() {
+        world.broker.acls.allowIfNoAcl = true;
+        start(WIDE);
+        drain("t0");
+
+        onSource();
+        world.run(2 * ROUND_MS);
+        assertThat(synced()).containsExactly(AclOwners.closureOf("t0"));
+
+        assertThat(aclsWhenStarted("t0")).isEmpty();
+    }
+
     private void startLocked() {
         start(WIDE);
         world.source.acls = new DescribeAclsResponseData().setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());

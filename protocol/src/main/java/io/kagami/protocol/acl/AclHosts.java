@@ -12,6 +12,9 @@ import java.util.stream.Stream;
 
 /** Matches the host of an ACL: the wildcard, an IP address, or a CIDR range. Host names are never resolved. */
 public final class AclHosts {
+    /** No client has this address. */
+    public static final String NONE = "none";
+
     private AclHosts() {}
 
     private record Subnet(BigInteger network, int addressBytes, int hostBits) {

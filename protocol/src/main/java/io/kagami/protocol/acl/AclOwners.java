@@ -14,7 +14,22 @@ public final class AclOwners {
     /** Owns the DENY that locks a mirror topic until the source's ACLs are synced. */
     public static final String LOCK = SYSTEM + "lock";
 
+    /** Owns the ACL that keeps a topic from being open to everyone after the source has deleted its last one. */
+    public static final String CLOSED = SYSTEM + "closed";
+
     private AclOwners() {}
+
+    /** Allows nothing, but makes the topic one that has ACLs. */
+    public static Acl closureOf(String topic) {
+        return new Acl(
+                AclResource.TOPIC,
+                topic,
+                PatternType.LITERAL,
+                Acl.ANY_USER,
+                AclHosts.NONE,
+                AclOperation.DESCRIBE,
+                AclPermissionType.ALLOW);
+    }
 
     /** Denies everything to all but the super users, until the source's ACLs for the topic are known. */
     public static Acl lockOf(String topic) {
@@ -33,7 +48,7 @@ public final class AclOwners {
         return SYSTEM + "deleted/" + sourceClusterId;
     }
 
-    /** Whether this is {@link #LOCK} or a deleted mirror. Both exist from metadata version 5. */
+    /** Whether this is {@link #LOCK}, {@link #CLOSED} or a deleted mirror. They exist from metadata version 5. */
     public static boolean isSystem(String owner) {
         return owner.startsWith(SYSTEM);
     }

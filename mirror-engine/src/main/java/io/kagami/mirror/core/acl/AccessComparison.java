@@ -8,10 +8,10 @@ import io.kagami.protocol.acl.AclResource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -22,7 +22,8 @@ import java.util.stream.Stream;
  * the decision for some principal, host, operation and resource. The source's {@code super.users} and
  * {@code allow.everyone.if.no.acl.found} cannot be read, so it is taken to have neither.
  *
- * @param extraAllows ALLOWs that only the destination has
+ * @param extraAllows ALLOWs that only the destination has, from a client or another source
+ * @param revokedAllows ALLOWs that came from this source, which has deleted them
  * @param missingDenies DENYs that only the source has
  * @param unprotected open to everyone on the destination, although the source has ACLs for them
  * @param withoutAcls open to everyone on the destination, and without ACLs on the source too
@@ -31,11 +32,12 @@ import java.util.stream.Stream;
  * @param otherTopics this mirror's wildcard and prefixed ALLOWs that also cover a topic from elsewhere, with the first such topic
  */
 public record AccessComparison(
-        SortedSet<Acl> extraAllows,
-        SortedSet<Acl> missingDenies,
+        NavigableSet<Acl> extraAllows,
+        NavigableSet<Acl> revokedAllows,
+        NavigableSet<Acl> missingDenies,
         List<Resource> unprotected,
         List<Resource> withoutAcls,
-        SortedSet<String> superUsers,
+        NavigableSet<String> superUsers,
         List<Acl> deniedSuperUsers,
         SortedMap<Acl, String> otherTopics) {
     /** No ACL's name has it, so a prefix that is followed by it stands for all names that no longer prefix and no literal covers. */
@@ -59,6 +61,7 @@ public record AccessComparison(
         AccessComparison found = new AccessComparison(
                 new TreeSet<>(),
                 new TreeSet<>(),
+                new TreeSet<>(),
                 new ArrayList<>(),
                 new ArrayList<>(),
                 new TreeSet<>(destination.superUsers()),
@@ -72,7 +75,17 @@ public record AccessComparison(
                 List.of(AclResource.TOPIC, AclResource.GROUP, AclResource.TRANSACTIONAL_ID, AclResource.CLUSTER)) {
             found.compare(type, source.acls(), destination, scope);
         }
+        found.extraAllows.stream()
+                .filter(acl -> isOnlySynced(acl, destination, scope))
+                .forEach(found.revokedAllows::add);
+        found.extraAllows.removeAll(found.revokedAllows);
         return found;
+    }
+
+    private static boolean isOnlySynced(Acl acl, DestinationAcls destination, AclScope scope) {
+        return destination.owners().get(acl).stream()
+                .allMatch(owner ->
+                        owner.equals(scope.mirror()) || destination.isOfSource(owner, scope.sourceClusterId()));
     }
 
     private void compare(AclResource type, Set<Acl> source, DestinationAcls destination, AclScope scope) {
@@ -105,7 +118,7 @@ public record AccessComparison(
         }
     }
 
-    private SortedSet<Acl> listOf(Acl suspect) {
+    private NavigableSet<Acl> listOf(Acl suspect) {
         return suspect.denies() ? missingDenies : extraAllows;
     }
 

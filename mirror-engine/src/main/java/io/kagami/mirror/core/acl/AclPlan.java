@@ -1,6 +1,7 @@
 package io.kagami.mirror.core.acl;
 
 import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclHosts;
 import io.kagami.protocol.acl.AclOwners;
 import io.kagami.protocol.acl.AclResource;
 import java.util.ArrayList;
@@ -17,10 +18,22 @@ import java.util.stream.Collectors;
  *
  * @param changes to be stored in this order, so that no DENY ends before the ALLOWs that it restricts
  * @param stale ACLs of this mirror that the source no longer has, but that are kept
+ * @param opened the mirror's topics that lose a DENY or their last ACL, which is right only if the source still has them
  */
-public record AclPlan(List<Change> changes, List<Acl> stale) {
+public record AclPlan(List<Change> changes, List<Acl> stale, List<String> opened) {
     /** An ACL exists while it has an owner. */
     public record Change(String owner, List<Acl> added, List<Acl> removed) {}
+
+    /**
+     * What a round knows besides the listing.
+     *
+     * @param olderThanListing whether the destination had an ACL before the listing began, so that its absence proves a deletion
+     * @param vanishedTopics mirrored topics that the source no longer has. Deleting their ACLs there has opened no record to anyone.
+     */
+    public record Evidence(Predicate<Acl> olderThanListing, Set<String> vanishedTopics) {
+        /** The destination has not changed since the listing, and the source has all topics. */
+        public static final Evidence CURRENT = new Evidence(acl -> true, Set.of());
+    }
 
     private record Holding(String owner, Acl acl) {}
 
@@ -34,7 +47,7 @@ public record AclPlan(List<Change> changes, List<Acl> stale) {
      * ACLs that are not selected, or that name a topic that is writable on the destination, are neither added nor removed. A DENY is the
      * exception: it is added with a new ALLOW that it restricts, and kept as long as a stale one.
      */
-    public static AclPlan of(SourceAcls listed, DestinationAcls destination, AclScope scope) {
+    public static AclPlan of(SourceAcls listed, DestinationAcls destination, AclScope scope, Evidence evidence) {
         Set<Acl> source = effective(listed, destination);
         Set<Acl> owned = destination.ownedBy(scope.mirror());
         Predicate<Acl> follows = scope.selected().and(acl -> !namesWritableTopic(acl, destination, scope));
@@ -52,23 +65,63 @@ public record AclPlan(List<Change> changes, List<Acl> stale) {
                 boolean own = owner.equals(scope.mirror());
                 boolean inactive = !running.contains(owner);
                 Holding holding = new Holding(owner, acl);
-                if (own ? follows.test(acl) : isRevoked(holding, inactive, destination, scope)) {
+                if (own ? follows.test(acl) : isRevoked(holding, inactive, destination, scope, evidence)) {
                     released.add(holding);
                 } else if (own || (inactive && destination.isOfSource(owner, scope.sourceClusterId()))) {
                     kept.add(acl);
                 }
             }
         }
-        Predicate<Acl> stillNeeded = restrictsAnyOf(kept);
+        Predicate<Acl> stillNeeded = restrictsAnyOf(kept).or(acl -> protectsAnyOf(evidence.vanishedTopics(), acl));
         List<Change> changes = new ArrayList<>();
         if (!added.isEmpty()) {
             changes.add(new Change(scope.mirror(), added, List.of()));
         }
-        changes.addAll(removals(released, acl -> !acl.denies()));
-        changes.addAll(removals(released, acl -> acl.denies() && !stillNeeded.test(acl)));
+        List<Change> denies = removals(released, acl -> acl.denies() && !stillNeeded.test(acl));
+        changes.addAll(removals(released, acl -> !acl.denies() && !stillNeeded.test(acl)));
+        changes.addAll(denies);
         changes.addAll(unlock(destination, scope.topics()));
+
+        Set<String> bare = losingLastAcl(destination, changes);
+        List<Acl> closures = bare.stream()
+                .filter(topic -> evidence.vanishedTopics().contains(topic)
+                        || !(destination.topics().get(topic).mirrored()
+                                || scope.topics().contains(topic)))
+                .sorted()
+                .map(AclOwners::closureOf)
+                .toList();
+        if (!closures.isEmpty()) {
+            changes.add(0, new Change(AclOwners.CLOSED, closures, List.of()));
+        }
+        AclIndex lifted = new AclIndex(
+                AclResource.TOPIC,
+                denies.stream().flatMap(change -> change.removed().stream()).toList());
         return new AclPlan(
-                changes, select(owned, acl -> !source.contains(acl) && (!follows.test(acl) || stillNeeded.test(acl))));
+                changes,
+                select(owned, acl -> !source.contains(acl) && (!follows.test(acl) || stillNeeded.test(acl))),
+                scope.topics().stream()
+                        .filter(topic -> bare.contains(topic) || lifted.covers(topic))
+                        .sorted()
+                        .toList());
+    }
+
+    private static boolean protectsAnyOf(Set<String> topics, Acl acl) {
+        return acl.type() == AclResource.TOPIC
+                && (acl.denies() || acl.equals(AclOwners.closureOf(acl.name())))
+                && topics.stream().anyMatch(acl::covers);
+    }
+
+    /** The topics that these changes open to everyone. */
+    private static Set<String> losingLastAcl(DestinationAcls destination, List<Change> changes) {
+        if (!destination.allowIfNoAcl() || changes.isEmpty()) {
+            return Set.of();
+        }
+        AclIndex before = new AclIndex(AclResource.TOPIC, destination.owners().keySet());
+        AclIndex after = new AclIndex(
+                AclResource.TOPIC, destination.after(changes).owners().keySet());
+        return destination.topics().keySet().stream()
+                .filter(topic -> before.covers(topic) && !after.covers(topic))
+                .collect(Collectors.toSet());
     }
 
     /** An ACL that decides nothing on the destination is needed only where a resource without ACLs is open to everyone. */
@@ -76,7 +129,7 @@ public record AclPlan(List<Change> changes, List<Acl> stale) {
         return listed.acls().stream()
                 .filter(acl -> destination.allowIfNoAcl()
                         || !(destination.superUsers().contains(acl.principal())
-                                || acl.host().equals(SourceAcls.NO_HOST)))
+                                || acl.host().equals(AclHosts.NONE)))
                 .collect(Collectors.toSet());
     }
 
@@ -91,11 +144,12 @@ public record AclPlan(List<Change> changes, List<Acl> stale) {
     }
 
     /**
-     * Whether another mirror's ACL, which this source lacks, must go. A stopped or deleted mirror no longer follows its source, so this mirror
-     * does that for the resources that it covers. Of another source's ACLs it removes only the ALLOWs that name one of its topics, because
+     * Whether another mirror's ACL, which this source lacks, must go. That mirror may be stopped, deleted or unable to sync, so this one
+     * follows the source for the resources that it covers. Of another source's ACLs it removes only the ALLOWs that name one of its topics, because
      * applications that have failed over need the others.
      */
-    private static boolean isRevoked(Holding holding, boolean inactive, DestinationAcls destination, AclScope scope) {
+    private static boolean isRevoked(
+            Holding holding, boolean inactive, DestinationAcls destination, AclScope scope, Evidence evidence) {
         Acl acl = holding.acl();
         boolean ofMirror =
                 !holding.owner().equals(AclOwners.MANUAL) && !holding.owner().equals(AclOwners.LOCK);
@@ -105,9 +159,7 @@ public record AclPlan(List<Change> changes, List<Acl> stale) {
         if (!destination.isOfSource(holding.owner(), scope.sourceClusterId())) {
             return inactive && namesTopic(acl) && !acl.denies();
         }
-        // A running mirror has kept the ACLs of a topic that was writable until this start.
-        DestinationAcls.Topic topic = namesTopic(acl) ? destination.topics().get(acl.name()) : null;
-        return inactive || (topic != null && !topic.mirrored());
+        return inactive || (!acl.denies() && evidence.olderThanListing().test(acl));
     }
 
     private static List<Change> removals(List<Holding> released, Predicate<Acl> condition) {

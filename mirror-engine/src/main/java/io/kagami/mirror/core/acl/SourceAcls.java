@@ -12,14 +12,11 @@ import java.util.stream.Collectors;
  * A complete listing of the source's ACLs, as its authorizer applies them.
  *
  * @param clusterId null if the source has none
- * @param acls each of {@code ignored} has the host {@link #NO_HOST} here: it allows nothing, but its resource counts as having ACLs
+ * @param acls each of {@code ignored} has the host {@link AclHosts#NONE} here: it allows nothing, but its resource counts as having ACLs
  * @param ignored ALLOWs for a CIDR range on a source that compares hosts as text
  * @param unknown the number of ACLs with a code that this release does not know
  */
 public record SourceAcls(String clusterId, Set<Acl> acls, List<Acl> ignored, int unknown) {
-    /** No client has this address. */
-    static final String NO_HOST = "none";
-
     /** @param matchesRanges whether the source implements KIP-1276 */
     public static SourceAcls of(String clusterId, Listing listing, boolean matchesRanges) {
         return new SourceAcls(
@@ -41,6 +38,12 @@ public record SourceAcls(String clusterId, Set<Acl> acls, List<Acl> ignored, int
 
     private static Acl withoutHost(Acl acl) {
         return new Acl(
-                acl.type(), acl.name(), acl.pattern(), acl.principal(), NO_HOST, acl.operation(), acl.permission());
+                acl.type(),
+                acl.name(),
+                acl.pattern(),
+                acl.principal(),
+                AclHosts.NONE,
+                acl.operation(),
+                acl.permission());
     }
 }
