@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
@@ -25,11 +26,19 @@ import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeProducersResponseData;
+import org.apache.kafka.common.message.DescribeQuorumRequestData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -211,5 +220,67 @@ class LongNamesBrokerTest {
                 .hasSize(Repeats.RESPONSES_MAX)
                 .allSatisfy(
                         each -> assertThat(each.topics().get(0).partitions()).hasSize(Repeats.RESPONSES_MAX));
+    }
+
+    @Test
+    void repeatedConfigResourcesAreBounded() throws IOException {
+        createTopic(1);
+        for (int times : List.of(2, 100)) {
+            var resource = new DescribeConfigsRequestData.DescribeConfigsResource()
+                    .setResourceType(ConfigResource.Type.TOPIC.id())
+                    .setResourceName("t");
+            var request = new DescribeConfigsRequestData().setResources(Collections.nCopies(times, resource));
+            assertThat(((DescribeConfigsResponseData) client.call(ApiKeys.DESCRIBE_CONFIGS, 4, request)).results())
+                    .hasSize(Math.min(times, Repeats.RESPONSES_MAX));
+        }
+    }
+
+    private List<DescribeProducersResponseData.PartitionResponse> producers(String topic, int times)
+            throws IOException {
+        var entry = new DescribeProducersRequestData.TopicRequest()
+                .setName(topic)
+                .setPartitionIndexes(Collections.nCopies(times, 0));
+        var request = new DescribeProducersRequestData();
+        request.topics().add(entry.duplicate());
+        request.topics().add(entry);
+        return ((DescribeProducersResponseData) client.call(ApiKeys.DESCRIBE_PRODUCERS, 0, request))
+                .topics().stream().flatMap(each -> each.partitions().stream()).toList();
+    }
+
+    @Test
+    void describeProducersRepeatsNeitherPartitionsNorALongTopicName() throws IOException {
+        createTopic(1);
+        assertThat(producers("t", 1)).hasSize(2);
+        assertThat(producers("t", 100)).hasSize(Repeats.RESPONSES_MAX);
+        assertThat(producers("t".repeat(30_000), 1)).hasSize(2).allSatisfy(row -> {
+            assertThat(row.errorCode()).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION.code());
+            assertThat(row.errorMessage()).hasSizeLessThan(300);
+        });
+    }
+
+    private MetadataResponseData metadata(MetadataRequestData.MetadataRequestTopic topic) throws IOException {
+        return (MetadataResponseData)
+                client.call(ApiKeys.METADATA, 12, new MetadataRequestData().setTopics(Collections.nCopies(100, topic)));
+    }
+
+    @Test
+    void metadataDescribesARepeatedTopicOnce() throws IOException {
+        createTopic(1);
+        var byName = metadata(new MetadataRequestData.MetadataRequestTopic().setName("t"))
+                .topics();
+        assertThat(byName).hasSize(1);
+        var byId = new MetadataRequestData.MetadataRequestTopic()
+                .setTopicId(byName.find("t").topicId());
+        assertThat(metadata(byId).topics()).hasSize(1);
+    }
+
+    @Test
+    void repeatedQuorumPartitionsAreBounded() throws IOException {
+        var topic = new DescribeQuorumRequestData.TopicData()
+                .setTopicName("__cluster_metadata")
+                .setPartitions(Collections.nCopies(100, new DescribeQuorumRequestData.PartitionData()));
+        var response = (DescribeQuorumResponseData)
+                client.call(ApiKeys.DESCRIBE_QUORUM, 2, new DescribeQuorumRequestData().setTopics(List.of(topic)));
+        assertThat(response.topics().get(0).partitions()).hasSize(Repeats.RESPONSES_MAX);
     }
 }

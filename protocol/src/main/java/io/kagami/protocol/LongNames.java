@@ -2,8 +2,15 @@ package io.kagami.protocol;
 
 import io.netty.buffer.ByteBufUtil;
 
-/** Helps to bound the memory of names that are repeated for each partition. A name may have 32,767 bytes. */
+/** Helps to bound the memory of names that clients choose. A name may have 32,767 bytes. */
 public final class LongNames {
+    /** Longer names count towards {@link #CHARACTERS_MAX}. The member IDs that a coordinator generates are shorter. */
+    public static final int ORDINARY_CHARACTERS_MAX = 512;
+
+    /** The limit on the long names of a cluster's groups, on those of its transactional IDs, and on those that one mirror syncs. */
+    public static final long CHARACTERS_MAX = 32 << 20;
+
+    private static final long SHARD_CHARACTERS_MIN = 256 << 10;
     private static final int UNSHARED_CHARACTERS_MAX = 256;
 
     private LongNames() {}
@@ -11,6 +18,16 @@ public final class LongNames {
     /** Returns one instance for all equal long names, so that keys which were decoded separately do not each keep a copy. Null stays null. */
     public static String share(String name) {
         return name == null || name.length() <= UNSHARED_CHARACTERS_MAX ? name : name.intern();
+    }
+
+    /** What the name counts towards {@link #CHARACTERS_MAX}: its length, or 0 if it is null or of ordinary length. */
+    public static long weight(String name) {
+        return name == null || name.length() <= ORDINARY_CHARACTERS_MAX ? 0 : name.length();
+    }
+
+    /** The part of {@link #CHARACTERS_MAX} for each partition of a coordinator's topic. */
+    public static long charactersPerShard(int shards) {
+        return Math.max(SHARD_CHARACTERS_MIN, CHARACTERS_MAX / shards);
     }
 
     /** The size in UTF-8, or 0 for null. */

@@ -43,8 +43,16 @@ public final class GroupCoordinator implements AutoCloseable {
                 partitions,
                 OffsetsTopic.NAME,
                 topic.asMade(),
-                (partition, tenure) ->
-                        new ShardHost(partition, tenure, limits, consumerLimits, cluster, partitions, clocks, timers));
+                (partition, tenure) -> new ShardHost(
+                        partition,
+                        tenure,
+                        topic.asMade().partitionsIn(cluster.image(), OffsetsTopic.NAME),
+                        limits,
+                        consumerLimits,
+                        cluster,
+                        partitions,
+                        clocks,
+                        timers));
     }
 
     /**

@@ -45,6 +45,7 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
     /** An event of groups. */
     public interface Event extends ShardRuntime.Event<GroupShard, Outcome> {}
 
+    private final int shards;
     private final GroupLimits limits;
     private final Supplier<ConsumerLimits> consumerLimits;
     private final Cluster cluster;
@@ -61,6 +62,7 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
     ShardHost(
             Partition partition,
             int tenure,
+            int shards,
             GroupLimits limits,
             Supplier<ConsumerLimits> consumerLimits,
             Cluster cluster,
@@ -68,6 +70,7 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
             Clocks clocks,
             CoordinatorTimerLoop timers) {
         super(partition, tenure, clocks, timers);
+        this.shards = shards;
         this.limits = limits;
         this.consumerLimits = consumerLimits;
         this.cluster = cluster;
@@ -76,7 +79,7 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
 
     @Override
     GroupShard fresh() {
-        return new GroupShard(limits, consumerLimits.get(), cluster.image());
+        return new GroupShard(limits, consumerLimits.get(), cluster.image(), shards);
     }
 
     @Override

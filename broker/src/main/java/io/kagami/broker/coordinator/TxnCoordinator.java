@@ -51,7 +51,15 @@ public final class TxnCoordinator implements AutoCloseable {
                 partitions,
                 TxnTopic.NAME,
                 topic.asMade(),
-                (partition, tenure) -> new TxnHost(partition, tenure, limits, markers, found, clocks, timers));
+                (partition, tenure) -> new TxnHost(
+                        partition,
+                        tenure,
+                        topic.asMade().partitionsIn(cluster.image(), TxnTopic.NAME),
+                        limits,
+                        markers,
+                        found,
+                        clocks,
+                        timers));
         this.verifier = new TxnVerifier(cluster, currentImage, partitions, shards, guards, peers);
     }
 

@@ -41,6 +41,7 @@ public final class TxnHost extends ShardRuntime<TxnShard, TxnOutcome> {
     /** An event of transactions. */
     public interface Event extends ShardRuntime.Event<TxnShard, TxnOutcome> {}
 
+    private final int shards;
     private final TxnLimits limits;
     private final TxnMarkers markers;
     private final MarkerRepair repair;
@@ -59,12 +60,14 @@ public final class TxnHost extends ShardRuntime<TxnShard, TxnOutcome> {
     TxnHost(
             Partition partition,
             int tenure,
+            int shards,
             TxnLimits limits,
             TxnMarkers markers,
             MarkerRepair repair,
             Clocks clocks,
             CoordinatorTimerLoop timers) {
         super(partition, tenure, clocks, timers);
+        this.shards = shards;
         this.limits = limits;
         this.markers = markers;
         this.repair = repair;
@@ -73,7 +76,7 @@ public final class TxnHost extends ShardRuntime<TxnShard, TxnOutcome> {
 
     @Override
     TxnShard fresh() {
-        return new TxnShard(limits);
+        return new TxnShard(limits, shards);
     }
 
     @Override

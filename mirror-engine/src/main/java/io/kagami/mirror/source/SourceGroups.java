@@ -74,6 +74,9 @@ public final class SourceGroups {
         /** Some groups at a time; {@code next} continues the read. */
         void onGroups(Map<String, Offsets> groups, long requestedAtMs, Runnable next);
 
+        /** Whether to read a selected group that the source listed. */
+        boolean admits(String group);
+
         void onDenied(String group);
 
         void onProblem(String text);
@@ -174,7 +177,7 @@ public final class SourceGroups {
             }
             if (SHARE_GROUP.equalsIgnoreCase(group.groupType()) || SHARE_GROUP.equals(group.protocolType())) {
                 shareGroups.add(group.groupId());
-            } else {
+            } else if (reader.admits(group.groupId())) {
                 String id = LongNames.share(group.groupId());
                 listed.get(node).add(id);
                 expected.add(id);

@@ -25,6 +25,7 @@ import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.SyncTimer.Done;
 import io.kagami.mirror.sync.SyncTimer.Outcome;
+import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -116,6 +117,10 @@ final class GroupSync {
         private final GroupProblems problems = new GroupProblems();
         private final Set<String> denied = new TreeSet<>();
         private final Set<String> skipped = new HashSet<>();
+        /** The long group IDs that are stored or were admitted in this round. */
+        private final Set<String> longIds = new HashSet<>();
+
+        private long longCharacters;
         private int groupCount;
         private int offsetCount;
 
@@ -148,6 +153,7 @@ final class GroupSync {
                             .add(at);
                 }
             }));
+            all.forEach(id -> synced.forEach(id, (key, last) -> count(key.group())));
             known.keySet().removeIf(group -> !selected.matches(group));
             List<String> literal = mirror.config().filters().getOrDefault(MirrorKey.GROUPS_INCLUDE, List.of()).stream()
                     .filter(entry -> TopicSelector.plainName(entry)
@@ -160,6 +166,27 @@ final class GroupSync {
                             new SourceGroups.Query(selected, known.keySet(), literal, mirrored, stable),
                             this)
                     .read();
+        }
+
+        private void count(String group) {
+            if (LongNames.weight(group) > 0 && !longIds.contains(group)) {
+                longIds.add(LongNames.share(group));
+                longCharacters += LongNames.weight(group);
+            }
+        }
+
+        /** The mirror stores a group's offsets before it commits them, so the coordinator's limit alone would not bound its memory. */
+        @Override
+        public boolean admits(String group) {
+            long weight = LongNames.weight(group);
+            if (weight > 0 && !longIds.contains(group) && longCharacters + weight > LongNames.CHARACTERS_MAX) {
+                problems.failed("group " + Printable.of(group)
+                        + " is not synced, because the mirror has reached its limit on long group IDs;"
+                        + " delete the group on the source, or add it to groups.exclude");
+                return false;
+            }
+            count(group);
+            return true;
         }
 
         private void notMirroring(At at) {

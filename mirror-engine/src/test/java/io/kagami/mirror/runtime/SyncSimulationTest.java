@@ -10,6 +10,7 @@ import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
+import io.kagami.protocol.LongNames;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.HashMap;
@@ -349,5 +350,24 @@ class SyncSimulationTest {
                 (group, offsets) -> offsets.forEach((at, there) -> assertThat(world.committed(group, at.partition()))
                         .as("%s at %s", group, at)
                         .isEqualTo(there.offset())));
+    }
+
+    @Test
+    void groupsBeyondTheLimitOnLongIdsAreReportedAndNotStored() {
+        World world = new World(5);
+        world.produce(0, 20);
+        int fitting = (int) (LongNames.CHARACTERS_MAX / Short.MAX_VALUE);
+        for (int number = 0; number < fitting + 2; number++) {
+            world.source.groups.commit("%04d".formatted(number) + "g".repeat(Short.MAX_VALUE - 4), "t0", 0, 3, 0);
+        }
+        world.source.groups.commit("ordinary", "t0", 0, 3, 0);
+        world.start();
+        world.sim.run(3000, () -> {}); // World.run would copy every group ID at each step.
+        world.crash();
+        world.sim.run(3000, () -> {});
+        assertThat(world.committed("ordinary", 0)).isEqualTo(3);
+        assertThat(world.groups.groups.size()).isEqualTo(fitting + 1);
+        assertThat(world.synced.groupKeys("m").size()).isEqualTo(fitting + 1);
+        assertThat(world.sync("groups").errorMessage()).contains("gggg...", "limit on long group IDs");
     }
 }

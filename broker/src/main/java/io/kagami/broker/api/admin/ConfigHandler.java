@@ -1,5 +1,6 @@
 package io.kagami.broker.api.admin;
 
+import io.kagami.broker.api.Repeats;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.BrokerConfigs;
 import io.kagami.broker.config.ClientMetricsConfigs;
@@ -111,7 +112,8 @@ final class ConfigHandler {
     CompletionStage<ApiMessage> describe(Request request, Session session) {
         DescribeConfigsRequestData body = (DescribeConfigsRequestData) request.body();
         DescribeConfigsResponseData answer = new DescribeConfigsResponseData();
-        for (DescribeConfigsResource resource : body.resources()) {
+        for (DescribeConfigsResource resource :
+                new Repeats().limit(body.resources(), each -> List.of(each.resourceType(), each.resourceName()))) {
             answer.results()
                     .add(describe(resource, body.includeSynonyms(), body.includeDocumentation())
                             .setResourceType(resource.resourceType())

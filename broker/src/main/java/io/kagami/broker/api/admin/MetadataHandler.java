@@ -9,8 +9,10 @@ import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.acl.AclResource;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -197,8 +199,9 @@ final class MetadataHandler {
             Access access,
             List<MetadataRequestTopic> asked,
             MetadataResponseData answer) {
+        Set<Uuid> seen = new HashSet<>();
         for (MetadataRequestTopic one : asked) {
-            if (one.topicId().equals(Uuid.ZERO_UUID)) {
+            if (one.topicId().equals(Uuid.ZERO_UUID) || !seen.add(one.topicId())) {
                 continue;
             }
             answer.topics()

@@ -3,6 +3,7 @@ package io.kagami.broker.api.admin;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.HostPort;
 import io.kagami.broker.api.MetadataErrors;
+import io.kagami.broker.api.Repeats;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.net.Session;
@@ -115,11 +116,13 @@ public final class QuorumHandler {
 
     private ApiMessage describe(DescribeQuorumRequestData body, Quorum quorum, Session session) {
         DescribeQuorumResponseData response = new DescribeQuorumResponseData();
+        Repeats repeats = new Repeats();
         for (TopicData topic : body.topics()) {
             DescribeQuorumResponseData.TopicData row =
                     new DescribeQuorumResponseData.TopicData().setTopicName(topic.topicName());
             response.topics().add(row);
-            for (DescribeQuorumRequestData.PartitionData partition : topic.partitions()) {
+            for (DescribeQuorumRequestData.PartitionData partition :
+                    repeats.limit(topic.partitions(), each -> List.of(topic.topicName(), each.partitionIndex()))) {
                 if (topic.topicName().equals(Topic.CLUSTER_METADATA_TOPIC_NAME) && partition.partitionIndex() == 0) {
                     row.partitions().add(QuorumDescription.partition(quorum, clock.millis()));
                     response.setNodes(QuorumDescription.nodes(

@@ -1,5 +1,6 @@
 package io.kagami.broker.api.admin;
 
+import io.kagami.broker.api.Repeats;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
@@ -123,10 +124,13 @@ final class ReassignmentsHandler {
         if (body.topics() == null) {
             image.topics().values().forEach(topic -> list(topic, IntStream.range(0, topic.partitions()), response));
         } else {
+            Repeats repeats = new Repeats();
             for (ListPartitionReassignmentsTopics wanted : body.topics()) {
                 TopicImage topic = image.topics().get(wanted.name());
                 if (topic != null) {
-                    list(topic, wanted.partitionIndexes().stream().mapToInt(Integer::intValue), response);
+                    List<Integer> numbers =
+                            repeats.limit(wanted.partitionIndexes(), number -> List.of(topic.name(), number));
+                    list(topic, numbers.stream().mapToInt(Integer::intValue), response);
                 }
             }
         }

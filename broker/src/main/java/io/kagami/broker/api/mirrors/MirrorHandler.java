@@ -1,6 +1,7 @@
 package io.kagami.broker.api.mirrors;
 
 import io.kagami.broker.api.Handler;
+import io.kagami.broker.api.Repeats;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.config.MirrorAlteration;
@@ -305,7 +306,7 @@ public final class MirrorHandler {
 
     private CompletionStage<ApiMessage> describe(Request request, Session session) {
         DescribeClusterMirrorsRequest question = (DescribeClusterMirrorsRequest) body(request);
-        List<String> asked = question.mirrors();
+        List<String> asked = Repeats.limit(question.mirrors());
         List<String> names =
                 new ArrayList<>(asked.isEmpty() ? cluster.image().mirrors().keySet() : asked);
         names.removeIf(name -> !isVisible(session, name));

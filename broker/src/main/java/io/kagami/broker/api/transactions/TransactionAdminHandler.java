@@ -15,6 +15,7 @@ import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.mirror.core.RegexShape;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -156,25 +157,35 @@ public final class TransactionAdminHandler {
         DescribeProducersRequestData body = (DescribeProducersRequestData) request.body();
         DescribeProducersResponseData reply = new DescribeProducersResponseData();
         List<CompletableFuture<PartitionResponse>> all = new ArrayList<>();
+        Repeats repeats = new Repeats();
         for (TopicRequest topic : body.topics()) {
             TopicResponse row = new TopicResponse().setName(topic.name());
             reply.topics().add(row);
-            for (int number : topic.partitionIndexes()) {
+            Optional<String> invalid = whyInvalid(topic.name());
+            for (int number : repeats.limit(topic.partitionIndexes(), each -> List.of(topic.name(), each))) {
                 PartitionResponse answer = new PartitionResponse().setPartitionIndex(number);
                 row.partitions().add(answer);
-                all.add(producersOf(topic.name(), answer).toCompletableFuture());
+                if (invalid.isPresent()) {
+                    answer.setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code()).setErrorMessage(invalid.get());
+                } else {
+                    all.add(producersOf(topic.name(), answer).toCompletableFuture());
+                }
             }
         }
         return CoordinatorResponses.join(all).thenApply(done -> reply);
     }
 
-    private CompletionStage<PartitionResponse> producersOf(String topic, PartitionResponse answer) {
+    /** The message quotes the name and is repeated for each partition, so it is shortened. */
+    private static Optional<String> whyInvalid(String topic) {
         try {
             Topic.validate(topic);
+            return Optional.empty();
         } catch (InvalidTopicException e) {
-            return CompletableFuture.completedFuture(
-                    answer.setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code()).setErrorMessage(e.getMessage()));
+            return Optional.of(Printable.shorten(e.getMessage()));
         }
+    }
+
+    private CompletionStage<PartitionResponse> producersOf(String topic, PartitionResponse answer) {
         Optional<Partition> partition = partitions.get(topic, answer.partitionIndex());
         if (partition.isEmpty()) {
             Errors error = partitions.absence(topic, answer.partitionIndex());

@@ -94,6 +94,11 @@ final class ClassicMembers {
         if (unknown && instanceId == null && join.version() >= MEMBER_ID_REQUIRED_FROM) {
             throw new GroupRefusal(Errors.MEMBER_ID_REQUIRED, "");
         }
+        ConsumerProtocolSubscription wants = subscription(protocols);
+        groups.checkNames(
+                group.groupId(),
+                NameBudget.weight(memberId, instanceId, join.clientId(), wants.rackId())
+                        - ConsumerGroups.weightOfSeat(group, memberId, instanceId));
         GroupDraft draft = new GroupDraft(group);
         Seat old = group.staticMember(instanceId);
         if (old != null && unknown) {
@@ -102,7 +107,6 @@ final class ClassicMembers {
         } else if (instanceId != null && !unknown) {
             ConsumerGroups.checkInstance(old, memberId, instanceId);
         }
-        ConsumerProtocolSubscription wants = subscription(protocols);
         Membership profile = new Membership(
                 instanceId,
                 wants.rackId(),

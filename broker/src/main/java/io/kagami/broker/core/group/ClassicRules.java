@@ -2,6 +2,7 @@ package io.kagami.broker.core.group;
 
 import io.kagami.broker.core.group.GroupRecord.Metadata;
 import io.kagami.broker.core.group.Member.Protocol;
+import io.kagami.protocol.LongNames;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -35,12 +36,19 @@ final class ClassicRules {
 
     private final GroupLimits limits;
     private final Map<String, ClassicGroup> groups;
+    private final NameBudget names;
     private final Deadlines deadlines;
     private final Rebalance rebalance;
 
-    ClassicRules(GroupLimits limits, Map<String, ClassicGroup> groups, Deadlines deadlines, Rebalance rebalance) {
+    ClassicRules(
+            GroupLimits limits,
+            Map<String, ClassicGroup> groups,
+            NameBudget names,
+            Deadlines deadlines,
+            Rebalance rebalance) {
         this.limits = limits;
         this.groups = groups;
+        this.names = names;
         this.deadlines = deadlines;
         this.rebalance = rebalance;
     }
@@ -61,10 +69,10 @@ final class ClassicRules {
             if (!unknown) {
                 return refuseJoin(token, request.memberId(), Errors.UNKNOWN_MEMBER_ID, out);
             }
-            if (groups.size() >= limits.groupsMax()) {
+            if (groups.size() >= limits.groupsMax() || !names.admitsGroup(request.groupId())) {
                 return refuseJoin(token, "", Errors.COORDINATOR_NOT_AVAILABLE, out);
             }
-            group = new ClassicGroup(request.groupId());
+            group = new ClassicGroup(LongNames.share(request.groupId()));
         }
         List<Protocol> protocols = new ArrayList<>();
         request.protocols().forEach(p -> protocols.add(new Protocol(p.name(), p.metadata())));
@@ -95,7 +103,7 @@ final class ClassicRules {
             return Errors.INVALID_REQUEST;
         }
         if (group.bytesWithout(memberId) + bytes > limits.groupBytesMax()
-                || (group.member(memberId) == null && !namesFit(group, join))) {
+                || (group.member(memberId) == null && !(namesFit(group, join) && longNamesFit(group, join)))) {
             return Errors.GROUP_MAX_SIZE_REACHED;
         }
         boolean counted = group.member(memberId) != null || group.isPending(memberId);
@@ -115,6 +123,15 @@ final class ClassicRules {
             }
         }
         return characters <= RecordSizes.MEMBER_NAMES_CHARACTERS_MAX;
+    }
+
+    private boolean longNamesFit(ClassicGroup group, GroupShard.Join join) {
+        String instanceId = join.request().groupInstanceId();
+        Member old = instanceId == null ? null : group.staticMember(instanceId);
+        long added = NameBudget.weight(null, instanceId, join.clientId(), null)
+                + LongNames.weight(join.request().protocolType());
+        long replaced = LongNames.weight(group.protocolType()) + (old == null ? 0 : NameBudget.weight(old));
+        return names.admits(group.groupId(), added - replaced);
     }
 
     private static int length(String nameOrNull) {

@@ -6,11 +6,11 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.Membership;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Step;
 import io.kagami.broker.core.group.Deadlines.Kind;
 import io.kagami.broker.core.group.GroupRecord.Metadata;
+import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -28,17 +28,29 @@ import org.apache.kafka.common.protocol.Errors;
 /** The groups of the consumer protocol (KIP-848) of one shard, and how their members' heartbeats are answered. */
 final class ConsumerGroups {
     private static final int JOINING = 0;
+    private static final String NO_ROOM_FOR_NAMES =
+            "The coordinator has reached its limit on long names. Use IDs of at most "
+                    + LongNames.ORDINARY_CHARACTERS_MAX + " characters, or delete unused groups that have longer ones.";
     static final Set<Kind> MEMBER_TIMERS = EnumSet.of(Kind.MEMBER, Kind.REVOKE, Kind.CLASSIC_JOIN, Kind.CLASSIC_SYNC);
 
-    private final Map<String, ConsumerGroup> groups = new HashMap<>();
+    private final Map<String, ConsumerGroup> groups;
     private final Map<String, ClassicGroup> classic;
+    private final NameBudget names;
     private final Deadlines deadlines;
     private final ConsumerRules rules;
     private final Migration migration;
 
-    ConsumerGroups(Map<String, ClassicGroup> classic, Deadlines deadlines, ConsumerRules rules, Migration migration) {
+    ConsumerGroups(
+            Map<String, ConsumerGroup> groups,
+            Map<String, ClassicGroup> classic,
+            NameBudget names,
+            Deadlines deadlines,
+            ConsumerRules rules,
+            Migration migration) {
         this.migration = migration;
+        this.groups = groups;
         this.classic = classic;
+        this.names = names;
         this.deadlines = deadlines;
         this.rules = rules;
     }
@@ -58,7 +70,7 @@ final class ConsumerGroups {
     }
 
     void replay(ConsumerGroupRecord record) {
-        ConsumerGroup group = groups.computeIfAbsent(record.groupId(), ConsumerGroup::new);
+        ConsumerGroup group = groups.computeIfAbsent(LongNames.share(record.groupId()), ConsumerGroup::new);
         group.replay(record);
         if (group.isVoid()) {
             forget(record.groupId());
@@ -122,6 +134,7 @@ final class ConsumerGroups {
         String memberId = request.memberId().isEmpty() ? beat.newId() : request.memberId();
         Map<Uuid, Set<Integer>> owned = owned(request);
         mayJoin(draft.group(), memberId, request.instanceId());
+        long replaced = weightOfSeat(draft.group(), memberId, request.instanceId());
         Seat before = request.instanceId() == null
                 ? dynamic(draft.group(), memberId, request, owned)
                 : fixed(draft, memberId, request, owned);
@@ -129,8 +142,9 @@ final class ConsumerGroups {
             throw new GroupRefusal(
                     Errors.FENCED_MEMBER_EPOCH, "The member's state is not known here: it must join anew.");
         }
-        boolean narrowed =
-                rules.update(draft, memberId, profile(before, beat), Optional.of(beat.visibleTopics()), out.nowMs);
+        Membership profile = profile(before, beat);
+        checkNames(request.groupId(), NameBudget.weight(memberId, profile) - replaced);
+        boolean narrowed = rules.update(draft, memberId, profile, Optional.of(beat.visibleTopics()), out.nowMs);
         rules.assign(draft, out.nowMs);
         rules.reconcile(draft, memberId, narrowed, owned);
         Seat after = draft.group().member(memberId);
@@ -163,7 +177,10 @@ final class ConsumerGroups {
         if (other != null && other.phase() != GroupPhase.EMPTY) {
             return migration.toConsumer(other);
         }
-        GroupDraft draft = new GroupDraft(new ConsumerGroup(groupId));
+        if (!names.admitsGroup(groupId)) {
+            throw new GroupRefusal(Errors.COORDINATOR_NOT_AVAILABLE, NO_ROOM_FOR_NAMES);
+        }
+        GroupDraft draft = new GroupDraft(new ConsumerGroup(LongNames.share(groupId)));
         if (other != null) {
             draft.write(new Metadata(groupId, null));
         }
@@ -183,6 +200,19 @@ final class ConsumerGroups {
                     Errors.GROUP_MAX_SIZE_REACHED,
                     "The group ID and the member IDs would take more than " + RecordSizes.MEMBER_NAMES_CHARACTERS_MAX
                             + " characters in the group's assignment. Use shorter IDs.");
+        }
+    }
+
+    /** The weight of the long names that the member, or its static predecessor, has in the group. */
+    static long weightOfSeat(ConsumerGroup group, String memberId, String instanceId) {
+        Seat seat = group.member(memberId) == null ? group.staticMember(instanceId) : group.member(memberId);
+        return seat == null ? 0 : NameBudget.weight(seat.memberId(), seat.profile());
+    }
+
+    /** Also applies to a known member, because any request can replace its IDs with longer ones. */
+    void checkNames(String groupId, long added) {
+        if (!names.admits(groupId, added)) {
+            throw new GroupRefusal(Errors.GROUP_MAX_SIZE_REACHED, NO_ROOM_FOR_NAMES);
         }
     }
 

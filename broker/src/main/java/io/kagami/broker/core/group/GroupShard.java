@@ -6,6 +6,7 @@ import io.kagami.broker.core.group.GroupRecord.Metadata;
 import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.group.Outcome.Reply;
 import io.kagami.broker.core.shard.Shard;
+import io.kagami.protocol.LongNames;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -55,12 +56,20 @@ public final class GroupShard implements Shard<Outcome> {
 
     /** @param image the topics as they are now; {@link #onImage} tells of changes */
     public GroupShard(GroupLimits limits, ConsumerLimits consumerLimits, ClusterImage image) {
+        this(limits, consumerLimits, image, 1);
+    }
+
+    /** @param shards the number of shards that divide the limit on long names among them */
+    public GroupShard(GroupLimits limits, ConsumerLimits consumerLimits, ClusterImage image, int shards) {
+        Map<String, ConsumerGroup> consumerGroups = new HashMap<>();
+        NameBudget names = new NameBudget(LongNames.charactersPerShard(shards), groups, consumerGroups);
         this.rebalance = new Rebalance(limits, deadlines);
-        this.classic = new ClassicRules(limits, groups, deadlines, rebalance);
+        this.classic = new ClassicRules(limits, groups, names, deadlines, rebalance);
         this.rules = new ConsumerRules(consumerLimits, image);
-        this.consumers = new ConsumerGroups(groups, deadlines, rules, new Migration(rules, limits));
+        this.consumers =
+                new ConsumerGroups(consumerGroups, groups, names, deadlines, rules, new Migration(rules, limits));
         this.members = new ClassicMembers(consumers, rules, deadlines);
-        this.offsets = new OffsetRules(limits, groups, consumers, open, rebalance);
+        this.offsets = new OffsetRules(limits, groups, names, consumers, open, rebalance);
     }
 
     /** The cluster's topics have changed: consumer groups notice with the next heartbeat of a member. */

@@ -3,6 +3,7 @@ package io.kagami.broker.core.group;
 import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupRecord.Metadata;
 import io.kagami.broker.core.group.GroupRecord.Offset;
+import io.kagami.protocol.LongNames;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -37,6 +38,7 @@ final class OffsetRules {
 
     private final GroupLimits limits;
     private final Map<String, ClassicGroup> groups;
+    private final NameBudget names;
     private final ConsumerGroups consumers;
     private final OpenCommits open;
     private final Rebalance rebalance;
@@ -44,6 +46,7 @@ final class OffsetRules {
     OffsetRules(
             GroupLimits limits,
             Map<String, ClassicGroup> groups,
+            NameBudget names,
             ConsumerGroups consumers,
             OpenCommits open,
             Rebalance rebalance) {
@@ -51,6 +54,7 @@ final class OffsetRules {
         this.limits = limits;
         this.open = open;
         this.groups = groups;
+        this.names = names;
         this.rebalance = rebalance;
     }
 
@@ -69,13 +73,17 @@ final class OffsetRules {
 
     /** A mirror is no member, and its commit is not fenced by the group's generation. */
     Outcome sync(long token, OffsetCommitRequestData request, long nowMs) {
-        boolean fits = groups.containsKey(request.groupId()) || groups.size() < limits.groupsMax();
+        boolean fits = groups.containsKey(request.groupId()) || hasRoomFor(request.groupId());
         return store(
                 token,
                 request,
                 fits ? Errors.NONE : Errors.COORDINATOR_NOT_AVAILABLE,
                 new Outcome.Builder(request.groupId(), nowMs),
                 nowMs);
+    }
+
+    private boolean hasRoomFor(String groupId) {
+        return groups.size() < limits.groupsMax() && names.admitsGroup(groupId);
     }
 
     /** Members whose subscriptions are not known count as subscribing to every topic. */
@@ -133,7 +141,7 @@ final class OffsetRules {
         int generation = request.generationIdOrMemberEpoch();
         if (group == null) {
             if (generation < 0) {
-                return groups.size() < limits.groupsMax() ? Errors.NONE : Errors.COORDINATOR_NOT_AVAILABLE;
+                return hasRoomFor(request.groupId()) ? Errors.NONE : Errors.COORDINATOR_NOT_AVAILABLE;
             }
             return version >= GROUP_ID_NOT_FOUND_FROM ? Errors.GROUP_ID_NOT_FOUND : Errors.ILLEGAL_GENERATION;
         }
@@ -173,7 +181,7 @@ final class OffsetRules {
         long expireMs = retentionMs < 0 ? -1 : Math.max(nowMs, nowMs + retentionMs);
         int epoch = Math.max(partition.committedLeaderEpoch(), -1);
         return new Offset(
-                request.groupId(),
+                LongNames.share(request.groupId()),
                 topic.name(),
                 partition.partitionIndex(),
                 new Commit(partition.committedOffset(), epoch, metadata, nowMs, expireMs));

@@ -1,6 +1,7 @@
 package io.kagami.broker.core.txn;
 
 import io.kagami.broker.core.shard.Shard;
+import io.kagami.protocol.LongNames;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -35,9 +36,19 @@ public final class TxnShard implements Shard<TxnOutcome> {
     private final NavigableSet<Deadline> deadlines =
             new TreeSet<>(Comparator.comparingLong(Deadline::atMs).thenComparing(Deadline::id));
 
+    private final long longCharactersMax;
+    /** The sum of {@link LongNames#weight} over the known IDs. */
+    private long longCharacters;
+
     private long notBeforeMs;
 
     public TxnShard(TxnLimits limits) {
+        this(limits, 1);
+    }
+
+    /** @param shards the number of shards that divide the limit on long names among them */
+    public TxnShard(TxnLimits limits, int shards) {
+        this.longCharactersMax = LongNames.charactersPerShard(shards);
         this.limits = limits;
     }
 
@@ -54,7 +65,14 @@ public final class TxnShard implements Shard<TxnOutcome> {
     /** The only writer of what the log holds. */
     public void replay(TxnRecord record) {
         Txn after = record.value();
-        Txn before = after == null ? known.remove(record.id()) : known.put(record.id(), after);
+        Txn before = known.remove(record.id()); // Replacing the key too keeps one copy of the ID in memory.
+        if (before != null) {
+            longCharacters -= LongNames.weight(record.id());
+        }
+        if (after != null) {
+            known.put(after.id(), after);
+            longCharacters += LongNames.weight(record.id());
+        }
         boolean goesOn = isOngoing(before) && isOngoing(after) && before.startMs() == after.startMs();
         if (goesOn) {
             return; // the clock may have been set since the start
@@ -148,7 +166,8 @@ public final class TxnShard implements Shard<TxnOutcome> {
         }
         Txn txn = known.get(ask.id());
         if (txn == null) {
-            if (known.size() >= limits.idsMax()) {
+            long weight = LongNames.weight(ask.id());
+            if (known.size() >= limits.idsMax() || (weight > 0 && longCharacters + weight > longCharactersMax)) {
                 return refuse(token, Errors.COORDINATOR_NOT_AVAILABLE);
             }
             if (freshId < 0) {

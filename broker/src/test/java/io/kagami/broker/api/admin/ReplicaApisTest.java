@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.kagami.broker.api.Admissions;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.HostPort;
+import io.kagami.broker.api.Repeats;
 import io.kagami.broker.cluster.PartitionRoom;
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
@@ -21,6 +22,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -311,6 +313,19 @@ class ReplicaApisTest {
     private List<ListPartitionReassignmentsResponseData.OngoingTopicReassignment> ongoing() {
         return ask(new ListPartitionReassignmentsRequestData(), 0, ListPartitionReassignmentsResponseData.class)
                 .topics();
+    }
+
+    @Test
+    void aRepeatedPartitionIsListedABoundedNumberOfTimes() {
+        create("1:2 1:2");
+        assertThat(reassign(List.of(3, 2), false)).isEqualTo(Errors.NONE);
+        var topic = new ListPartitionReassignmentsRequestData.ListPartitionReassignmentsTopics()
+                .setName("t")
+                .setPartitionIndexes(Collections.nCopies(100, 0));
+        var request = new ListPartitionReassignmentsRequestData().setTopics(List.of(topic, topic));
+        assertThat(ask(request, 0, ListPartitionReassignmentsResponseData.class).topics())
+                .singleElement()
+                .satisfies(listed -> assertThat(listed.partitions()).hasSize(Repeats.RESPONSES_MAX));
     }
 
     @Test

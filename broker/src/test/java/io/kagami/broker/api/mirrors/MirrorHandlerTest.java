@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.api.Admissions;
 import io.kagami.broker.api.Handler;
+import io.kagami.broker.api.Repeats;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Releases;
 import io.kagami.broker.net.Session;
@@ -38,6 +39,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -230,5 +232,13 @@ class MirrorHandlerTest {
                 ask(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, new DescribeClusterMirrorsRequest(List.of("nope")));
         assertThat(described.mirrors()).singleElement().satisfies(mirror -> assertThat(mirror.errorCode())
                 .isEqualTo(MirrorError.UNKNOWN_CLUSTER_MIRROR.code()));
+    }
+
+    @Test
+    void aRepeatedMirrorIsDescribedABoundedNumberOfTimes() {
+        DescribeClusterMirrorsResponse described = (DescribeClusterMirrorsResponse) ask(
+                PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
+                new DescribeClusterMirrorsRequest(Collections.nCopies(100, "nope")));
+        assertThat(described.mirrors()).hasSize(Repeats.RESPONSES_MAX);
     }
 }

@@ -75,6 +75,7 @@ final class ShardDriver {
     final Map<Long, Object> replies = new HashMap<>();
     ConsumerLimits consumerLimits = ConsumerLimits.DEFAULT;
     ClusterState image = ClusterState.EMPTY;
+    int shards = 1;
     GroupShard shard;
     long nowMs = 1_000_000;
     Errors refuseAppends = Errors.NONE;
@@ -98,7 +99,7 @@ final class ShardDriver {
     }
 
     GroupShard replayed() {
-        GroupShard fresh = new GroupShard(limits, consumerLimits, image);
+        GroupShard fresh = new GroupShard(limits, consumerLimits, image, shards);
         for (int offset = 0; offset < log.size(); offset++) {
             log.get(offset).into(fresh, offset);
         }

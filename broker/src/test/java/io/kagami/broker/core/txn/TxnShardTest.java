@@ -194,4 +194,33 @@ class TxnShardTest {
         apply(shard.onExpiry(10, nowMs));
         assertThat(shard.get("id")).isNull();
     }
+
+    private Errors init(TxnShard on, String id) {
+        TxnOutcome outcome = on.onInit(1, new Init(id, TIMEOUT_MS, -1, (short) -1), nextId++, nowMs);
+        on.onWritten(outcome, 0);
+        return ((TxnAnswer) outcome.replies().get(0).body()).error();
+    }
+
+    private static String longId(int number) {
+        return "%03d".formatted(number) + "x".repeat(Short.MAX_VALUE - 3);
+    }
+
+    @Test
+    void onlyNewLongIdsAreRefusedAtTheLimitAndIdsAboveItStillLoad() {
+        TxnShard oneOfFifty = new TxnShard(TxnLimits.DEFAULT, 50);
+        for (int number = 0; number < 20; number++) {
+            assertThat(init(oneOfFifty, longId(number))).isEqualTo(Errors.NONE);
+            assertThat(init(oneOfFifty, longId(number))).isEqualTo(Errors.NONE);
+        }
+        assertThat(init(oneOfFifty, longId(20))).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
+        oneOfFifty.replay(new TxnRecord(longId(0), null));
+        assertThat(init(oneOfFifty, longId(20))).isEqualTo(Errors.NONE);
+
+        TxnShard smaller = new TxnShard(TxnLimits.DEFAULT, 100);
+        oneOfFifty.all().forEach(txn -> smaller.replay(TxnRecord.of(txn)));
+        assertThat(smaller.all()).hasSize(20);
+        assertThat(init(smaller, longId(21))).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
+        assertThat(init(smaller, longId(20))).isEqualTo(Errors.NONE);
+        assertThat(init(smaller, "x".repeat(512))).isEqualTo(Errors.NONE);
+    }
 }
