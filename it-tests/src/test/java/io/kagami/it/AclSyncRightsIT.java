@@ -114,6 +114,7 @@ class AclSyncRightsIT {
                 "security.protocol | SASL_PLAINTEXT",
                 "sasl.mechanism | PLAIN",
                 "source.cluster.id | other",
+                JAAS + " | " + Jaas.SCRAM + " required username=\"team\" password=\"first\";",
                 JAAS + " | " + Jaas.SCRAM + " required username=\"mirror\" password=\"first\" tokenauth=\"true\";"
             })
     void anotherConnectionNeedsAlterOnTheClusterEvenWithTheSecrets(String key, String value) {

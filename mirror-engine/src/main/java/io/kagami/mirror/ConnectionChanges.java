@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -41,14 +42,28 @@ final class ConnectionChanges {
         if (key.equals(SERVERS)) {
             return !addresses(stored).equals(addresses(requested));
         }
-        if (!SecurityKeys.contains(key) || SecurityChanges.isHarmless(key)) {
-            return false;
-        }
+        return SecurityKeys.contains(key)
+                && !SecurityChanges.isHarmless(key)
+                && differs(mirror, key, stored, before -> SecurityChanges.sameConnection(key, before, requested));
+    }
+
+    /** Another principal may be unable to list the ACLs, which would halt the sync while records still arrive. */
+    private boolean changesPrincipal(String mirror, Map<String, String> stored, Map<String, String> requested) {
+        return requested.keySet().stream()
+                .filter(SecurityChanges::namesPrincipal)
+                .anyMatch(key -> differs(
+                        mirror,
+                        key,
+                        stored.get(key),
+                        before -> SecurityChanges.samePrincipal(key, before, requested.get(key))));
+    }
+
+    private boolean differs(String mirror, String key, String stored, Predicate<String> sameAs) {
         try {
             String before = credentials
                     .decrypt(mirror, Collections.singletonMap(key, stored))
                     .get(key);
-            return !SecurityChanges.sameConnection(key, before, requested);
+            return !sameAs.test(before);
         } catch (SecurityFault keyMissing) {
             // The value cannot be shown to be unchanged. Replacing it must remain possible, since that is the remedy.
             return true;
@@ -80,6 +95,7 @@ final class ConnectionChanges {
                 mirror.sourceClusterId() == null && changesText(MirrorKey.SOURCE_CLUSTER_ID, stored, requested);
         return MirrorConfig.read(stored).syncs().syncsAcls()
                 && (changesExpectedCluster
+                        || changesPrincipal(mirror.name(), stored, requested)
                         || !keys(mirror.name(), stored, requested).isEmpty());
     }
 

@@ -95,7 +95,7 @@ public final class MirrorAlteration {
                 : Optional.of(
                         Refusal.of(
                                 Errors.CLUSTER_AUTHORIZATION_FAILED,
-                                "Changing which ACLs a mirror syncs, or the connection over which it syncs them, also needs ALTER on the cluster."));
+                                "Changing which ACLs a mirror syncs, or the connection or the principal with which it syncs them, also needs ALTER on the cluster."));
     }
 
     private static CompletableFuture<Refusal> refused(Refusal refusal) {

@@ -323,6 +323,9 @@ final class AclSync implements AclGate {
     }
 
     MirrorSync report() {
+        if (problem().isPresent()) {
+            locked = lockedTopics();
+        }
         MirrorSync round = timer.report();
         return new MirrorSync(
                 round.name(),

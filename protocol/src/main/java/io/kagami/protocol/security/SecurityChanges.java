@@ -28,6 +28,9 @@ public final class SecurityChanges {
             SslConfigs.SSL_TRUSTSTORE_PASSWORD_CONFIG,
             SaslConfigs.SASL_OAUTHBEARER_CLIENT_CREDENTIALS_CLIENT_SECRET);
 
+    private static final Set<String> CERTIFICATE =
+            Set.of(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG, SslConfigs.SSL_KEYSTORE_CERTIFICATE_CHAIN_CONFIG);
+
     private static final Set<String> JAAS_CREDENTIALS = Set.of("username", "password", "clientSecret");
 
     private static final Set<String> TIMING = Set.of(
@@ -51,6 +54,27 @@ public final class SecurityChanges {
     /** Whether both values of a security key give the same connection. They are in clear text, and null means unset. Reads no file. */
     public static boolean sameConnection(String key, String before, String after) {
         return isHarmless(key) || Objects.equals(parse(key, before), parse(key, after));
+    }
+
+    public static boolean namesPrincipal(String key) {
+        return key.equals(SaslConfigs.SASL_JAAS_CONFIG) || CERTIFICATE.contains(key);
+    }
+
+    /** Whether both values of such a key certainly log in as the same principal. The arguments are as for {@link #sameConnection}. */
+    public static boolean samePrincipal(String key, String before, String after) {
+        return key.equals(SaslConfigs.SASL_JAAS_CONFIG)
+                ? Objects.equals(userName(before), userName(after))
+                : Objects.equals(before, after);
+    }
+
+    private static Object userName(String jaas) {
+        try {
+            return jaas == null || jaas.isBlank()
+                    ? null
+                    : new JaasEntry(new Password(jaas)).options().get("username");
+        } catch (ConfigException | SecurityFault e) {
+            return new Invalid(jaas);
+        }
     }
 
     private static Object parse(String key, String value) {
