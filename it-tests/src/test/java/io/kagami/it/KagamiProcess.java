@@ -53,6 +53,7 @@ final class KagamiProcess implements AutoCloseable {
     private final int metricsPort = Ports.free();
     private final String heap;
     private final Map<String, String> config = new LinkedHashMap<>();
+    private int firstAlarmLine;
     private Path distribution = Checkout.distribution();
     private String jvmOptions = "";
     private String failpointOption = "";
@@ -109,8 +110,9 @@ final class KagamiProcess implements AutoCloseable {
         return this;
     }
 
-    /** Sets the distribution that every later start runs, such as that of an earlier release. */
+    /** Sets the distribution that every later start runs, such as that of an earlier release. What the previous one logged is no alarm. */
     void distribution(Path directory) {
+        firstAlarmLine = (int) logText().lines().count();
         distribution = directory;
     }
 
@@ -311,7 +313,7 @@ final class KagamiProcess implements AutoCloseable {
     List<String> alarms() {
         List<String> lines = logText().lines().toList();
         List<String> alarms = new ArrayList<>();
-        for (int i = 0; i < lines.size(); i++) {
+        for (int i = firstAlarmLine; i < lines.size(); i++) {
             if (ALARM.matcher(lines.get(i)).find()) {
                 alarms.add(String.join("\n", lines.subList(i, Math.min(lines.size(), i + 12))));
             }
