@@ -235,6 +235,21 @@ class LongNamesBrokerTest {
         }
     }
 
+    @Test
+    void theConfigsOfAtMostTenThousandGroupsAreDescribedAtOnce() throws IOException {
+        var request = new DescribeConfigsRequestData()
+                .setResources(IntStream.range(0, 10_002)
+                        .mapToObj(number -> new DescribeConfigsRequestData.DescribeConfigsResource()
+                                .setResourceType(ConfigResource.Type.GROUP.id())
+                                .setResourceName("group-" + number))
+                        .toList());
+
+        assertThat(((DescribeConfigsResponseData) client.call(ApiKeys.DESCRIBE_CONFIGS, 4, request)).results())
+                .hasSize(10_002)
+                .filteredOn(result -> result.errorCode() == Errors.INVALID_REQUEST.code())
+                .hasSize(2);
+    }
+
     private List<DescribeProducersResponseData.PartitionResponse> producers(String topic, int times)
             throws IOException {
         var entry = new DescribeProducersRequestData.TopicRequest()

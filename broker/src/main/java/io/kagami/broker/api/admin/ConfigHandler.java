@@ -38,6 +38,8 @@ import org.apache.kafka.common.protocol.Errors;
  * defaults included.
  */
 final class ConfigHandler {
+    private static final int FREELY_NAMED_MAX = 10_000;
+
     private final Cluster cluster;
     private final MetadataOptions options;
     private final BrokerConfigs brokers;
@@ -112,14 +114,22 @@ final class ConfigHandler {
     CompletionStage<ApiMessage> describe(Request request, Session session) {
         DescribeConfigsRequestData body = (DescribeConfigsRequestData) request.body();
         DescribeConfigsResponseData answer = new DescribeConfigsResponseData();
+        int freelyNamed = 0;
         for (DescribeConfigsResource resource :
                 new Repeats().limit(body.resources(), each -> List.of(each.resourceType(), each.resourceName()))) {
+            DescribeConfigsResult result = isFreelyNamed(resource) && ++freelyNamed > FREELY_NAMED_MAX
+                    ? ConfigResults.refused(Errors.INVALID_REQUEST, "Too many resources; use several requests.")
+                    : describe(resource, body.includeSynonyms(), body.includeDocumentation());
             answer.results()
-                    .add(describe(resource, body.includeSynonyms(), body.includeDocumentation())
-                            .setResourceType(resource.resourceType())
-                            .setResourceName(resource.resourceName()));
+                    .add(result.setResourceType(resource.resourceType()).setResourceName(resource.resourceName()));
         }
         return CompletableFuture.completedFuture(answer);
+    }
+
+    /** These have configs under any name, so the cluster's size does not bound their number. */
+    private static boolean isFreelyNamed(DescribeConfigsResource resource) {
+        return resource.resourceType() == ConfigResource.Type.GROUP.id()
+                || resource.resourceType() == ConfigResource.Type.CLIENT_METRICS.id();
     }
 
     private DescribeConfigsResult describe(DescribeConfigsResource resource, boolean synonyms, boolean docs) {
