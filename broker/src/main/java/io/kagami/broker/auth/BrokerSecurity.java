@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 
@@ -123,7 +124,11 @@ public final class BrokerSecurity implements AutoCloseable {
         SecuredListener secured = listeners.get(listener);
         return (channel, session, handlers) -> {
             String host = session.peer().getAddress().getHostAddress();
-            authorizer.ifPresent(rules -> session.restrict(() -> new SessionAccess(rules, session, host)));
+            authorizer.ifPresent(rules -> {
+                AtomicReference<SessionAccess> last = new AtomicReference<>();
+                session.restrict(() -> last.updateAndGet(access ->
+                        access != null && access.isCurrent() ? access : new SessionAccess(rules, session, host)));
+            });
             return secured == null ? handlers : secured.secure(channel, session, handlers);
         };
     }
@@ -147,7 +152,14 @@ public final class BrokerSecurity implements AutoCloseable {
         }
     }
 
+    private record TopicOperation(AclOperation operation, String topic) {}
+
+    /** Remembers decisions about topics, which every Produce and Fetch request repeats. It is replaced when the ACLs or the principal change. */
     private final class SessionAccess implements Access {
+        private static final int DECISIONS_MAX = 32;
+        private static final int TOPIC_CHARACTERS_MAX = 249;
+
+        private final Map<TopicOperation, Boolean> decisions = new ConcurrentHashMap<>();
         private final AclTable acls = state.get().acls();
         private final Authorizer rules;
         private final Session session;
@@ -159,9 +171,22 @@ public final class BrokerSecurity implements AutoCloseable {
             this.client = new Authorizer.Client(session.principal(), host);
         }
 
+        boolean isCurrent() {
+            return acls.equals(state.get().acls()) && client.principal().equals(session.principal());
+        }
+
         @Override
         public boolean allows(AclOperation operation, AclResource type, String name) {
-            return rules.allows(acls, client, operation, type, name);
+            if (type != AclResource.TOPIC || name.length() > TOPIC_CHARACTERS_MAX) {
+                return rules.allows(acls, client, operation, type, name);
+            }
+            TopicOperation key = new TopicOperation(operation, name);
+            Boolean known = decisions.get(key);
+            boolean allowed = known != null ? known : rules.allows(acls, client, operation, type, name);
+            if (known == null && decisions.size() < DECISIONS_MAX) {
+                decisions.put(key, allowed);
+            }
+            return allowed;
         }
 
         @Override
