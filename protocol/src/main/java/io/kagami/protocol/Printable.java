@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+
 /** Names that clients choose, made harmless for a log line or a terminal. */
 public final class Printable {
     private static final int CHARACTERS_MAX = 256;
