@@ -239,7 +239,7 @@ final class Auditor {
         SimSource.SimTopic now = source.topics.get(id.topic());
         require(
                 Promise.BYTES,
-                now == null || source.impostor || now.id.equals(id.topicId()) || sim.nowMs() - now.sinceMs < 1000,
+                now == null || source.impostor || now.id.equals(id.topicId()) || submittedAtMs - now.sinceMs < 1000,
                 id + " is cut as another topic of that name says");
         if (from >= end) {
             return;
