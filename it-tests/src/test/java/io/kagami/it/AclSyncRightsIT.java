@@ -16,7 +16,10 @@ import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityPolicy;
 import io.netty.channel.EventLoopGroup;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -130,6 +133,36 @@ class AclSyncRightsIT {
         assertThat(throughEachApi("team", "synced", with(JAAS, rotated))).containsOnly(Errors.NONE);
         assertThat(alter("team", "synced", Map.of(JAAS, original.get(JAAS)))).isEqualTo(Errors.NONE);
         assertThat(alter("team", "synced", Map.of("security.protocol", " sasl_ssl", "acls.include", "*")))
+                .isEqualTo(Errors.NONE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ssl.keystore.location, ssl.keystore.password", "ssl.truststore.location, ssl.truststore.password"})
+    void aStoredStoreOrItsPasswordCannotBeTestedWithAGuess(String location, String password) throws Exception {
+        Map<String, String> store = new CertificateAuthority(TestDirs.fresh(location), "ca")
+                .issue("client")
+                .keyStore("PKCS12");
+        byte[] content = Files.readAllBytes(Path.of(store.get("ssl.keystore.location")));
+        Map<String, String> both = Map.of(
+                location,
+                "base64:" + Base64.getEncoder().encodeToString(content),
+                password,
+                store.get("ssl.keystore.password"));
+        Map<String, String> configs = with("acls.exclude", "*");
+        configs.remove(TRUSTED);
+        configs.putAll(both);
+        create(location, configs);
+
+        for (Map<String, String> guess : List.of(
+                Map.of(password, "wrong"),
+                Map.of(password, both.get(password)),
+                Map.of(location, both.get(location), JAAS, original.get(JAAS)))) {
+            assertThat(List.of(alter("team", location, guess), alterIncrementally("team", location, guess, SET)))
+                    .containsOnly(Errors.CLUSTER_AUTHORIZATION_FAILED);
+        }
+        assertThat(throughEachApi("team", location, configs)).containsOnly(Errors.NONE);
+        assertThat(alter("admin", location, Map.of(password, "wrong"))).isEqualTo(Errors.INVALID_CONFIG);
+        assertThat(alter("admin", location, Map.of(password, both.get(password))))
                 .isEqualTo(Errors.NONE);
     }
 

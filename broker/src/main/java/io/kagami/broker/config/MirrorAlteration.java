@@ -12,6 +12,7 @@ import io.kagami.mirror.MirrorKey;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.credentials.SecretReuse;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorError;
 import java.util.ArrayList;
@@ -67,6 +68,7 @@ public final class MirrorAlteration {
         Map<String, String> changes = new HashMap<>();
         Refusal refusal = wanted.collect(new Now(mirror), mirror.configs(), changes)
                 .or(() -> aclSyncDenial(mirror, changes, access))
+                .or(() -> guessDenial(mirror, changes, access))
                 .orElseGet(() -> pinned(mirror, changes));
         if (refusal != null) {
             return refused(refusal);
@@ -96,6 +98,16 @@ public final class MirrorAlteration {
                         Refusal.of(
                                 Errors.CLUSTER_AUTHORIZATION_FAILED,
                                 "Changing which ACLs a mirror syncs, or the connection or the principal with which it syncs them, also needs ALTER on the cluster."));
+    }
+
+    private static Optional<Refusal> guessDenial(MirrorSpec mirror, Map<String, String> changes, Access access) {
+        List<String> tested = SecretReuse.tested(mirror.configs(), changes);
+        return tested.isEmpty() || access.checkOnCluster(AclOperation.ALTER)
+                ? Optional.empty()
+                : Optional.of(Refusal.of(
+                        Errors.CLUSTER_AUTHORIZATION_FAILED,
+                        "Changing a store without its passwords, or a password without its store, also needs ALTER on the cluster."
+                                + " Set or delete " + String.join(", ", tested) + " in the same request."));
     }
 
     private static CompletableFuture<Refusal> refused(Refusal refusal) {
