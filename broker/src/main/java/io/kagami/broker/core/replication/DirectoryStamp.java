@@ -6,8 +6,8 @@ import org.apache.kafka.common.Uuid;
 
 /**
  * The age of a log directory. A broker raises the stamp in the directory and then in the metadata, at every start and after it has truncated
- * a log. A copy with the current stamp can therefore only lack the end of its logs, as after a crash. An older copy can also hold records
- * that were removed since.
+ * a log. A copy with the current stamp can lack the end of its logs, as after a crash, and can have missed a DeleteRecords. An older copy can
+ * also hold records that were truncated since.
  *
  * @param value a metadata index, so that it is never reused
  */
