@@ -10,7 +10,7 @@ public final class Printable {
     private static final int CHARACTERS_MAX = 256;
     private static final int TEXT_CHARACTERS_MAX = 8_000;
 
-    private static final int DIGEST_BYTES = 16;
+    private static final int DIGEST_DIGITS = 32;
 
     private Printable() {}
 
@@ -28,13 +28,14 @@ public final class Printable {
             return name;
         }
         int end = Character.isHighSurrogate(name.charAt(charactersMax - 1)) ? charactersMax - 1 : charactersMax;
-        return name.substring(0, end) + "..." + digest(name);
+        return name.substring(0, end) + "..." + digest(name).substring(0, DIGEST_DIGITS);
     }
 
-    private static String digest(String name) {
+    /** The SHA-256 of the name, as 64 hexadecimal digits. */
+    public static String digest(String name) {
         try {
             byte[] digest = MessageDigest.getInstance("SHA-256").digest(name.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(digest, 0, DIGEST_BYTES);
+            return HexFormat.of().formatHex(digest);
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every JDK has SHA-256", e);
         }

@@ -1,8 +1,10 @@
 package io.kagami.broker.disk;
 
+import static io.kagami.log.disk.DiskSpace.mebibytes;
+
 import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.command.CommandSyntax;
+import io.kagami.broker.command.StorageTool;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.log.OfflineTrim;
 import io.kagami.log.OfflineTrim.Cut;
@@ -15,7 +17,6 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,16 +28,12 @@ import picocli.CommandLine.ParseResult;
  * listing, a plan or enough space, 1 if it fails or too little is free afterwards, 2 for wrong usage.
  */
 public final class FreeSpaceCommand {
-    private static final int OK = 0;
-    private static final int FAILED = 1;
-    private static final int USAGE = 2;
+    private static final StorageTool TOOL = new StorageTool("free", "--config FILE [--topic NAME] [--yes]");
 
     /** Enough for a start, a failover and the reserve files. */
     private static final long WANTED_BYTES = 16 << 20;
 
     private static final int TOPICS_LISTED = 10;
-    private static final String HELP =
-            "usage: kagami storage free --config FILE [--topic NAME] [--yes]\nTry 'kagami storage free --help'.";
 
     private record Arguments(Path config, Optional<String> topic, boolean yes) {}
 
@@ -49,24 +46,11 @@ public final class FreeSpaceCommand {
     }
 
     public static void main(String[] args) {
-        System.exit(run(args, System.out, System.err));
-    }
-
-    private static int run(String[] args, PrintStream out, PrintStream err) {
-        Arguments arguments;
-        try {
-            arguments = parse(args);
-        } catch (IllegalArgumentException e) {
-            err.println("kagami storage free: " + e.getMessage() + "\n" + HELP);
-            return USAGE;
-        }
-        try {
-            new FreeSpaceCommand(arguments, out).free(BrokerConfig.load(arguments.config(), List.of()));
-            return OK;
-        } catch (ConfigFault | IOException e) {
-            err.println("kagami: " + e.getMessage());
-            return FAILED;
-        }
+        System.exit(TOOL.run(
+                () -> parse(args),
+                arguments -> new FreeSpaceCommand(arguments, System.out)
+                        .free(BrokerConfig.load(arguments.config(), List.of())),
+                System.err));
     }
 
     private static Arguments parse(String[] args) {
@@ -166,9 +150,5 @@ public final class FreeSpaceCommand {
     private static long missingBytes(Path directory) {
         Measurement space = Measurement.of(directory);
         return space.capacityBytes() == 0 ? 0 : WANTED_BYTES - space.freeBytes();
-    }
-
-    private static String mebibytes(long bytes) {
-        return String.format(Locale.ROOT, "%.1f MiB", bytes / (double) (1 << 20));
     }
 }

@@ -1,15 +1,11 @@
 package io.kagami.broker.quota;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.kagami.broker.core.cluster.QuotaEntity;
 import io.kagami.broker.core.security.QuotaBucket;
 import io.kagami.broker.core.security.QuotaType;
 import io.kagami.broker.core.security.QuotaType.Limit;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.kagami.protocol.Printable;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.LongSupplier;
@@ -50,14 +46,7 @@ final class QuotaBuckets {
     }
 
     private static String compact(String name) {
-        if (name == null || name.length() < NAME_CHARS_MAX) {
-            return name;
-        }
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(name.getBytes(UTF_8)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("Every JVM has SHA-256", e);
-        }
+        return name == null || name.length() < NAME_CHARS_MAX ? name : Printable.digest(name);
     }
 
     long nowNanos() {

@@ -1,9 +1,9 @@
 package io.kagami.broker.recover;
 
 import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.cluster.MetadataRecovery;
 import io.kagami.broker.command.CommandSyntax;
+import io.kagami.broker.command.StorageTool;
 import io.kagami.broker.config.PeerConfig;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterState;
@@ -42,12 +42,7 @@ import picocli.CommandLine.ParseResult;
  * that needs none, 1 if it is refused or fails, 2 for wrong usage.
  */
 public final class RecoverCommand {
-    static final int OK = 0;
-    static final int FAILED = 1;
-    static final int USAGE = 2;
-
-    private static final String HELP = "usage: kagami storage recover --config FILE [--survivors ID,...] [--yes]\n"
-            + "Try 'kagami storage recover --help'.";
+    private static final StorageTool TOOL = new StorageTool("recover", "--config FILE [--survivors ID,...] [--yes]");
 
     private record Arguments(Path config, Set<Integer> survivors, boolean yes) {}
 
@@ -68,23 +63,14 @@ public final class RecoverCommand {
     }
 
     static int run(String[] args, PrintStream out, PrintStream err) {
-        Arguments arguments;
-        try {
-            arguments = parse(args);
-        } catch (IllegalArgumentException e) {
-            err.println("kagami storage recover: " + e.getMessage() + "\n" + HELP);
-            return USAGE;
-        }
-        try {
-            BrokerConfig config = BrokerConfig.load(arguments.config(), List.of());
-            try (MetadataRecovery metadata =
-                    MetadataRecovery.open(config.metadataDir(), config.nodeId(), config.clusterId())) {
-                new RecoverCommand(arguments, config, metadata, out).recover();
-            }
-            return OK;
-        } catch (ConfigFault | StoreFault | IOException e) {
-            err.println("kagami: " + e.getMessage());
-            return FAILED;
+        return TOOL.run(() -> parse(args), arguments -> run(arguments, out), err);
+    }
+
+    private static void run(Arguments arguments, PrintStream out) throws IOException {
+        BrokerConfig config = BrokerConfig.load(arguments.config(), List.of());
+        try (MetadataRecovery metadata =
+                MetadataRecovery.open(config.metadataDir(), config.nodeId(), config.clusterId())) {
+            new RecoverCommand(arguments, config, metadata, out).recover();
         }
     }
 

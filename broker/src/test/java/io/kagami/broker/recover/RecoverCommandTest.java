@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.broker.Broker;
 import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.command.StorageTool;
 import io.kagami.broker.core.cluster.ClusterRecordCodec;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
@@ -252,24 +253,24 @@ class RecoverCommandTest {
         }
         produce("everywhere");
         produce("elsewhere");
-        assertThat(recover(1, "--yes")).as("while the node runs").isEqualTo(RecoverCommand.FAILED);
+        assertThat(recover(1, "--yes")).as("while the node runs").isEqualTo(StorageTool.FAILED);
         stop(1);
         appendUncommittedMoveToNode1(moving);
         Map<Path, Integer> before = checksums(1);
-        assertThat(recover(1, "--yes")).as("while the quorum runs").isEqualTo(RecoverCommand.FAILED);
+        assertThat(recover(1, "--yes")).as("while the quorum runs").isEqualTo(StorageTool.FAILED);
         stop(2);
         stop(3);
-        assertThat(recover(1, "--survivors", "9", "--yes")).isEqualTo(RecoverCommand.FAILED);
-        assertThat(recover(1)).isEqualTo(RecoverCommand.OK);
+        assertThat(recover(1, "--survivors", "9", "--yes")).isEqualTo(StorageTool.FAILED);
+        assertThat(recover(1)).isEqualTo(StorageTool.OK);
         assertThat(output.toString(StandardCharsets.UTF_8))
                 .contains("elsewhere: 0")
                 .doesNotContain("everywhere");
         assertThat(checksums(1)).isEqualTo(before);
 
-        assertThat(recover(1, "--yes")).isEqualTo(RecoverCommand.OK);
+        assertThat(recover(1, "--yes")).isEqualTo(StorageTool.OK);
         Map<Path, Integer> recovered = checksums(1);
-        assertThat(recover(1, "--yes")).isEqualTo(RecoverCommand.OK);
-        assertThat(recover(1, "--survivors", "2", "--yes")).isEqualTo(RecoverCommand.FAILED);
+        assertThat(recover(1, "--yes")).isEqualTo(StorageTool.OK);
+        assertThat(recover(1, "--survivors", "2", "--yes")).isEqualTo(StorageTool.FAILED);
         assertThat(checksums(1)).isEqualTo(recovered);
 
         start(1);
@@ -284,7 +285,7 @@ class RecoverCommandTest {
         assertThat(produce("created-with-the-defaults")).isZero();
 
         assertThatThrownBy(() -> start(2)).hasCauseInstanceOf(Superseded.class);
-        assertThat(recover(3, "--yes")).as("a second recovery").isEqualTo(RecoverCommand.FAILED);
+        assertThat(recover(3, "--yes")).as("a second recovery").isEqualTo(StorageTool.FAILED);
         Files.move(data(2).resolve("cluster_metadata"), dir.resolve("old-metadata-2"));
         assertThatThrownBy(() -> start(2)).as("with its logs only").hasRootCauseInstanceOf(IOException.class);
         assertThat(data(2).resolve("elsewhere-0")).isNotEmptyDirectory();
@@ -302,7 +303,7 @@ class RecoverCommandTest {
         produce("apart");
         stopAll();
 
-        assertThat(recover(1, "--survivors", "2", "--yes")).isEqualTo(RecoverCommand.OK);
+        assertThat(recover(1, "--survivors", "2", "--yes")).isEqualTo(StorageTool.OK);
         start(1, 2);
 
         assertThat(produce("shared")).isEqualTo(1);
@@ -314,7 +315,7 @@ class RecoverCommandTest {
         }
         assertTheLossOfTheOnlyReplicaGetsADatedEntry();
         stopAll();
-        assertThat(recover(2, "--yes")).as("on an observer").isEqualTo(RecoverCommand.FAILED);
+        assertThat(recover(2, "--yes")).as("on an observer").isEqualTo(StorageTool.FAILED);
     }
 
     private void assertTheLossOfTheOnlyReplicaGetsADatedEntry() throws Exception {
@@ -331,9 +332,9 @@ class RecoverCommandTest {
 
     @Test
     void wrongArgumentsAndAnEmptyDirectoryAreRefused() {
-        assertThat(recover(1, "--survivors", "two")).isEqualTo(RecoverCommand.USAGE);
-        assertThat(recover(1, "--force")).isEqualTo(RecoverCommand.USAGE);
-        assertThat(recover(1, "--yes")).isEqualTo(RecoverCommand.FAILED);
+        assertThat(recover(1, "--survivors", "two")).isEqualTo(StorageTool.USAGE);
+        assertThat(recover(1, "--force")).isEqualTo(StorageTool.USAGE);
+        assertThat(recover(1, "--yes")).isEqualTo(StorageTool.FAILED);
         assertThat(data(1)).doesNotExist();
     }
 }

@@ -52,10 +52,11 @@ public final class DiskSpace {
             return "No space left above the floor in " + directory + " (" + mebibytes(freeBytes) + " free, floor "
                     + mebibytes(floorBytes) + ", writes resume at " + mebibytes(resumeBytes) + ")";
         }
+    }
 
-        private static String mebibytes(long bytes) {
-            return String.format(Locale.ROOT, "%.1f MiB", bytes / (double) (1 << 20));
-        }
+    /** A size for messages, such as {@code 1.5 MiB}. */
+    public static String mebibytes(long bytes) {
+        return String.format(Locale.ROOT, "%.1f MiB", bytes / (double) (1 << 20));
     }
 
     private final Path directory;
