@@ -85,7 +85,7 @@ class StoresTest {
             throw new AssertionError(what, failure);
         });
         partitions = new PartitionTable(logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of);
-        cluster.listen(partitions::follow);
+        cluster.prepare(partitions::follow);
         registry = new SimpleMeterRegistry();
         calls = new NodeCalls(cluster, new NoPeers());
         states = new StateStore(

@@ -187,7 +187,7 @@ class ChangesOfMirrorTopicsTest {
         });
         partitions = new PartitionTable(logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of);
         partitions.phases((topic, partition) -> phase);
-        cluster.listen(partitions::follow);
+        cluster.prepare(partitions::follow);
         GroupApis groups = GroupApis.start(
                 cluster,
                 partitions,
