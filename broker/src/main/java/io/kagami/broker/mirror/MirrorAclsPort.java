@@ -2,6 +2,7 @@ package io.kagami.broker.mirror;
 
 import io.kagami.broker.audit.AuditLog;
 import io.kagami.broker.audit.SecurityWriter;
+import io.kagami.broker.core.cluster.AclTable;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.AclsChanged;
 import io.kagami.broker.core.cluster.OwnTopics;
@@ -10,11 +11,14 @@ import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.acl.AclPlan;
 import io.kagami.mirror.core.acl.DestinationAcls;
 import io.kagami.mirror.ports.LocalAcls;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclOwners;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Gives the mirror engine access to the ACLs in the metadata log. */
@@ -43,6 +47,17 @@ public record MirrorAclsPort(SecurityWriter security, Optional<Authorizer> autho
                 image.mirrors().values().stream()
                         .filter(mirror -> mirror.sourceClusterId() != null)
                         .collect(Collectors.toMap(MirrorSpec::name, MirrorSpec::sourceClusterId)));
+    }
+
+    @Override
+    public Predicate<Acl> existing() {
+        AclTable acls = security.state().acls();
+        return acl -> !acls.owners(acl).isEmpty();
+    }
+
+    @Override
+    public boolean isLocked(String topic) {
+        return security.state().acls().owners(AclOwners.lockOf(topic)).contains(AclOwners.LOCK);
     }
 
     @Override

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 
 /** A destination whose mirrors start, sync, stop and are deleted: the real metadata, plan, comparison and report, without a network. */
@@ -65,7 +66,10 @@ final class AclHistory {
     }
 
     Set<String> topicsOf(Mirror mirror) {
-        return new TreeSet<>(snapshot().mirroredBy(mirror.name()));
+        return state().topics().values().stream()
+                .filter(topic -> topic.mirrored() && topic.mirror().equals(mirror.name()))
+                .map(TopicImage::name)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     private static AclScope scope(Mirror mirror, Set<String> topics) {

@@ -47,8 +47,8 @@ final class TopicStarter {
     private final StartResolver starts;
     private final AclGate acls;
 
-    /** @param aclsSynced whether a round of the ACL sync began after the metadata was read, and succeeded */
-    private record Start(ClusterMetadata metadata, Set<Permit> permits, boolean aclsSynced) {}
+    /** @param acls the gate for the topics that this start creates */
+    private record Start(ClusterMetadata metadata, Set<Permit> permits, AclGate acls) {}
 
     TopicStarter(
             MirrorContext mirror,
@@ -193,24 +193,37 @@ final class TopicStarter {
             }
             syncAcls(
                     clear,
-                    permits,
-                    synced -> startClear(clear, new Start(metadata, permits, synced), results -> {
+                    permits.contains(Permit.DRY_RUN) ? AclGate.NONE : acls,
+                    gate -> startClear(clear, new Start(metadata, permits, gate), results -> {
                         refused.addAll(results);
                         done.accept(refused);
                     }));
         });
     }
 
-    /** One round serves all new topics. An existing topic has its own after its check, because a refused start must leave its ACLs alone. */
-    private void syncAcls(List<String> names, Set<Permit> permits, Consumer<Boolean> synced) {
-        List<String> absent = names.stream()
+    /**
+     * One round serves all new topics. An existing topic has its own after its check, because a refused start must leave its ACLs alone. So does
+     * one that is deleted in the meantime, and then created.
+     *
+     * @param then gets a gate that runs no second round for the new topics
+     */
+    private void syncAcls(List<String> names, AclGate gate, Consumer<AclGate> then) {
+        Set<String> absent = names.stream()
                 .filter(name -> mirror.cluster().topic(name).isEmpty())
-                .toList();
-        if (absent.isEmpty() || permits.contains(Permit.DRY_RUN)) {
-            synced.accept(false);
-        } else {
-            acls.afterRound(absent, synced);
+                .collect(Collectors.toSet());
+        if (absent.isEmpty()) {
+            then.accept(gate);
+            return;
         }
+        gate.afterRound(
+                absent,
+                succeeded -> then.accept((topics, synced) -> {
+                    if (absent.containsAll(topics)) {
+                        synced.accept(succeeded);
+                    } else {
+                        gate.afterRound(topics, synced);
+                    }
+                }));
     }
 
     private void startClear(List<String> names, Start start, Consumer<List<TopicResult>> done) {
@@ -371,19 +384,25 @@ final class TopicStarter {
                             + (configs.isEmpty() ? "" : " and the configs " + configs)));
             return;
         }
-        TopicLock.startWith(
-                start.aclsSynced(),
-                mirror,
-                topic.name(),
-                done,
-                then -> mirror.onLoop(
-                        mirror.cluster()
-                                .createMirrorTopic(mirror.name(), topic.name(), topic.topicId(), epochs, configs),
-                        created -> then.accept(TopicResults.ok(topic.name())),
-                        failure -> then.accept(
-                                startedMeanwhile(topic)
-                                        ? TopicResults.ok(topic.name())
-                                        : TopicResults.failed(topic.name(), failure))));
+        start.acls()
+                .afterRound(
+                        List.of(topic.name()),
+                        synced -> TopicLock.startWith(
+                                synced, mirror, topic.name(), done, then -> store(topic, epochs, configs, then)));
+    }
+
+    private void store(
+            ClusterMetadata.Topic topic,
+            Map<Integer, Integer> epochs,
+            Map<String, String> configs,
+            Consumer<TopicResult> done) {
+        mirror.onLoop(
+                mirror.cluster().createMirrorTopic(mirror.name(), topic.name(), topic.topicId(), epochs, configs),
+                created -> done.accept(TopicResults.ok(topic.name())),
+                failure -> done.accept(
+                        startedMeanwhile(topic)
+                                ? TopicResults.ok(topic.name())
+                                : TopicResults.failed(topic.name(), failure)));
     }
 
     /** Discovery and a start command may race to create a topic; both then succeed. */

@@ -2,7 +2,10 @@ package io.kagami.mirror.ports;
 
 import io.kagami.mirror.core.acl.AclPlan;
 import io.kagami.mirror.core.acl.DestinationAcls;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclOwners;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 
 /** The destination's ACLs and SCRAM users. Safe to call from any thread. */
 public interface LocalAcls {
@@ -10,6 +13,12 @@ public interface LocalAcls {
 
     /** Copies all ACLs and topics. It requires an authorizer. */
     DestinationAcls snapshot();
+
+    /** Tells whether an ACL existed at the time of this call. It copies nothing. */
+    Predicate<Acl> existing();
+
+    /** Whether {@link AclOwners#LOCK} owns the topic's lock. */
+    boolean isLocked(String topic);
 
     /**
      * Adds and removes an owner of ACLs. No DENY takes effect later, or ends earlier, than the ALLOWs of the same call.

@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 
 /** Lets a start wait for the source's ACLs, so that no topic is readable before the DENYs that are older than it. */
 public interface AclGate {
-    /** For a dry run. */
+    /** Runs no round, because a dry run must change no ACL. */
     AclGate NONE = (topics, synced) -> synced.accept(true);
 
     /**

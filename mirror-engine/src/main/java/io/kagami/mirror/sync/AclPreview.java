@@ -38,11 +38,7 @@ public record AclPreview(MirrorContext mirror, SourceCluster source, Collection<
             return AccessReport.withoutAuthorizer(listed);
         }
         DestinationAcls destination = local.snapshot();
-        AclScope scope = AclSync.scope(
-                mirror,
-                listed.clusterId(),
-                Stream.concat(destination.mirroredBy(mirror.name()).stream(), topics.stream())
-                        .toList());
+        AclScope scope = AclSync.scope(mirror, listed.clusterId(), AclSync.mirroredWith(mirror, topics));
         AclPlan plan = AclPlan.of(listed, destination, scope, AclPlan.Evidence.CURRENT);
         return AccessReport.of(
                 listed, plan.stale(), AccessComparison.of(listed, destination.after(plan.changes()), scope));

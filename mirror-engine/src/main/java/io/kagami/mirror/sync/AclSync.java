@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
@@ -99,9 +100,11 @@ final class AclSync implements AclGate {
 
     /** The topics that a round covers; none if the sync has ended. */
     private List<String> covered(Set<String> started) {
-        if (closed || !isEnabled()) {
-            return List.of();
-        }
+        return closed || !isEnabled() ? List.of() : mirroredWith(mirror, started);
+    }
+
+    /** The topics that the mirror copies once these have started. */
+    static List<String> mirroredWith(MirrorContext mirror, Collection<String> started) {
         return Stream.concat(
                         mirror.cluster().topicsOf(mirror.name()).stream()
                                 .filter(topic -> topic.desired() != Desired.STOPPED)
@@ -125,22 +128,18 @@ final class AclSync implements AclGate {
             inactive(done);
             return;
         }
-        Set<Acl> older = local.hasAuthorizer() ? local.snapshot().owners().keySet() : Set.of();
+        Predicate<Acl> older = local.existing();
         source.acls(
                 listing -> apply(listing, older, covered(started), outcome -> listCredentials(outcome, done)),
                 failure -> done.with(listingFailed(failure)));
     }
 
     private List<String> lockedTopics() {
-        if (!local.hasAuthorizer()) {
-            return List.of();
-        }
-        Set<String> own = Set.copyOf(mirror.topicNames());
-        return local.snapshot().ownedBy(AclOwners.LOCK).stream()
-                .map(Acl::name)
-                .filter(own::contains)
-                .sorted()
-                .toList();
+        return local.hasAuthorizer() ? lockedAmong(mirror.topicNames()) : List.of();
+    }
+
+    private List<String> lockedAmong(Collection<String> topics) {
+        return topics.stream().filter(local::isLocked).distinct().sorted().toList();
     }
 
     /** Whoever turns the sync off takes over the ACLs, so the locks end. A failover leaves them. */
@@ -153,10 +152,10 @@ final class AclSync implements AclGate {
     }
 
     private void unlock(Collection<String> topics, SyncTimer.Outcome outcome, SyncTimer.Done done) {
-        store(
-                local.hasAuthorizer() ? AclPlan.unlock(local.snapshot(), Set.copyOf(topics)) : List.of(),
-                () -> done.with(outcome),
-                done);
+        List<Acl> locks = local.hasAuthorizer()
+                ? lockedAmong(topics).stream().map(AclOwners::lockOf).toList()
+                : List.of();
+        store(AclPlan.unlock(locks), () -> done.with(outcome), done);
     }
 
     private SyncTimer.Outcome listingFailed(Throwable failure) {
@@ -175,7 +174,7 @@ final class AclSync implements AclGate {
         return notApplicable("the destination has no authorizer");
     }
 
-    private void apply(Optional<SourceAcls> listing, Set<Acl> older, List<String> topics, SyncTimer.Done done) {
+    private void apply(Optional<SourceAcls> listing, Predicate<Acl> older, List<String> topics, SyncTimer.Done done) {
         if (topics.isEmpty()) {
             inactive(done);
         } else if (listing.isEmpty()) {
@@ -191,15 +190,17 @@ final class AclSync implements AclGate {
     }
 
     /** The topics are looked up after the listing, so one that was deleted before its ACLs is found missing. */
-    private void follow(SourceAcls listed, Set<Acl> older, AclScope scope, SyncTimer.Done done) {
+    private void follow(SourceAcls listed, Predicate<Acl> older, AclScope scope, SyncTimer.Done done) {
         DestinationAcls destination = local.snapshot();
         Function<Set<String>, AclPlan> planner =
-                vanished -> AclPlan.of(listed, destination, scope, new AclPlan.Evidence(older::contains, vanished));
+                vanished -> AclPlan.of(listed, destination, scope, new AclPlan.Evidence(older, vanished));
         AclPlan plan = planner.apply(Set.of());
         List<LocalTopic> opened = plan.opened().stream()
                 .flatMap(name -> mirror.cluster().topic(name).stream())
                 .toList();
-        if (opened.isEmpty()) {
+        if (plan.changes().isEmpty()) {
+            finish(plan, listed, destination, scope, done);
+        } else if (opened.isEmpty()) {
             store(plan, listed, scope, done);
         } else {
             source.vanished(
@@ -210,19 +211,18 @@ final class AclSync implements AclGate {
     }
 
     private void store(AclPlan plan, SourceAcls listed, AclScope scope, SyncTimer.Done done) {
-        store(
-                plan.changes(),
-                () -> {
-                    DestinationAcls destination = local.snapshot();
-                    sourceAcls = listed;
-                    stale = plan.stale();
-                    access = compare(destination, scope);
-                    done.with(SyncTimer.Outcome.of(
-                            null,
-                            List.of("synced ACLs: "
-                                    + destination.ownedBy(mirror.name()).size())));
-                },
-                done);
+        store(plan.changes(), () -> finish(plan, listed, local.snapshot(), scope, done), done);
+    }
+
+    /** @param destination has the plan's changes */
+    private void finish(
+            AclPlan plan, SourceAcls listed, DestinationAcls destination, AclScope scope, SyncTimer.Done done) {
+        sourceAcls = listed;
+        stale = plan.stale();
+        access = compare(destination, scope);
+        done.with(SyncTimer.Outcome.of(
+                null,
+                List.of("synced ACLs: " + destination.ownedBy(mirror.name()).size())));
     }
 
     private void store(List<AclPlan.Change> changes, Runnable stored, SyncTimer.Done failed) {

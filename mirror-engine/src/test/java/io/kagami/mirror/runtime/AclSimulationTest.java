@@ -134,9 +134,10 @@ class AclSimulationTest {
         assertThat(synced()).containsExactly(READER);
     }
 
-    /** Starts the topic, and returns the ACLs at the first moment at which it is mirrored. */
-    private Set<Acl> aclsWhenStarted(String topic) {
-        world.start(topic);
+    /** Starts the topics, and returns the ACLs at the first moment at which the first one is mirrored. */
+    private Set<Acl> aclsWhenStarted(String... topics) {
+        String topic = topics[0];
+        world.start(topics);
         for (int ms = 0; ms < ROUND_MS; ms++) {
             world.run(1);
             LocalTopic local = world.broker.topics.get(topic);
@@ -186,6 +187,32 @@ class AclSimulationTest {
         assertThat(synced()).containsExactly(AclOwners.closureOf("t0"));
 
         assertThat(aclsWhenStarted("t0")).isEmpty();
+    }
+
+    @Test
+    void aTopicThatIsDeletedDuringItsStartIsCreatedAfterARoundThatCoversIt() {
+        start(WIDE);
+        drain("t0");
+        Acl deny = acl("t0", "alice", AclPermissionType.DENY);
+        onSource(WIDE, deny);
+        world.source.create("new", 1);
+        world.broker.acls.onSnapshot = () -> world.executor.post(() -> world.broker.topics.computeIfPresent(
+                "t0", (name, topic) -> topic.desired() == Desired.STOPPED ? null : topic));
+
+        assertThat(aclsWhenStarted("t0", "new")).containsExactlyInAnyOrder(WIDE, deny);
+    }
+
+    @Test
+    void aRoundWithoutChangesCopiesTheAclsOnceAndAnIdleOneNever() {
+        start(WIDE);
+        world.broker.acls.snapshots = 0;
+        world.run(ROUND_MS);
+        assertThat(world.broker.acls.snapshots).isOne();
+
+        drain("all");
+        world.broker.acls.snapshots = 0;
+        world.run(ROUND_MS);
+        assertThat(world.broker.acls.snapshots).isZero();
     }
 
     private void startLocked() {

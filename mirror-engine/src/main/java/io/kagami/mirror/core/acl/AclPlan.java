@@ -37,9 +37,8 @@ public record AclPlan(List<Change> changes, List<Acl> stale, List<String> opened
 
     private record Holding(String owner, Acl acl) {}
 
-    /** Removes the locks of these topics. */
-    public static List<Change> unlock(DestinationAcls destination, Set<String> topics) {
-        List<Acl> locks = select(destination.ownedBy(AclOwners.LOCK), lock -> topics.contains(lock.name()));
+    /** Removes these locks. */
+    public static List<Change> unlock(List<Acl> locks) {
         return locks.isEmpty() ? List.of() : List.of(new Change(AclOwners.LOCK, List.of(), locks));
     }
 
@@ -80,7 +79,8 @@ public record AclPlan(List<Change> changes, List<Acl> stale, List<String> opened
         List<Change> denies = removals(released, acl -> acl.denies() && !stillNeeded.test(acl));
         changes.addAll(removals(released, acl -> !acl.denies() && !stillNeeded.test(acl)));
         changes.addAll(denies);
-        changes.addAll(unlock(destination, scope.topics()));
+        changes.addAll(unlock(select(
+                destination.ownedBy(AclOwners.LOCK), lock -> scope.topics().contains(lock.name()))));
 
         Set<String> bare = losingLastAcl(destination, changes);
         List<Acl> closures = bare.stream()

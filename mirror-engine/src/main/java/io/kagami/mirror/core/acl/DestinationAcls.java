@@ -38,14 +38,6 @@ public record DestinationAcls(
                 .collect(Collectors.toSet());
     }
 
-    /** The topics that a mirror copies now. */
-    public Set<String> mirroredBy(String mirror) {
-        return topics.keySet().stream()
-                .filter(name -> topics.get(name).mirrored()
-                        && mirror.equals(topics.get(name).mirror()))
-                .collect(Collectors.toSet());
-    }
-
     /** Whether the owner is a mirror of this source cluster, or was one. */
     boolean isOfSource(String owner, String sourceClusterId) {
         return sourceClusterId != null
