@@ -4,14 +4,14 @@ import io.netty.buffer.ByteBufUtil;
 
 /** Helps to bound the memory of names that clients choose. A name may have 32,767 bytes. */
 public final class LongNames {
-    /** Longer names count towards {@link #CHARACTERS_MAX}. The member IDs that a coordinator generates are shorter. */
+    /** Longer names count towards {@link #CHARACTERS_MAX}. */
     public static final int ORDINARY_CHARACTERS_MAX = 512;
 
-    /** The limit on the long names of a cluster's groups, on those of its transactional IDs, and on those that one mirror syncs. */
+    /** The limit on the long names of the groups that one mirror syncs. */
     public static final long CHARACTERS_MAX = 32 << 20;
 
-    private static final long SHARD_CHARACTERS_MIN = 256 << 10;
-    private static final int UNSHARED_CHARACTERS_MAX = 256;
+    /** {@link #share} returns shorter names as they are. */
+    public static final int UNSHARED_CHARACTERS_MAX = 256;
 
     private LongNames() {}
 
@@ -23,11 +23,6 @@ public final class LongNames {
     /** What the name counts towards {@link #CHARACTERS_MAX}: its length, or 0 if it is null or of ordinary length. */
     public static long weight(String name) {
         return name == null || name.length() <= ORDINARY_CHARACTERS_MAX ? 0 : name.length();
-    }
-
-    /** The part of {@link #CHARACTERS_MAX} for each partition of a coordinator's topic. */
-    public static long charactersPerShard(int shards) {
-        return Math.max(SHARD_CHARACTERS_MIN, CHARACTERS_MAX / shards);
     }
 
     /** The size in UTF-8, or 0 for null. */

@@ -6,7 +6,6 @@ import io.kagami.broker.core.group.OffsetMoves;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.protocol.Causes;
-import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -172,9 +171,9 @@ public final class CoordinatorGroups implements LocalGroups {
                 .setTopics(new ArrayList<>(topics.values()));
     }
 
-    private static String hint(String group, Errors error) {
-        return error == Errors.COORDINATOR_NOT_AVAILABLE && LongNames.weight(group) > 0
-                ? "; if the coordinator has reached its limit on long names, delete unused groups with long IDs or add the group to groups.exclude"
+    private static String hint(Errors error) {
+        return error == Errors.COORDINATOR_NOT_AVAILABLE
+                ? "; if the coordinator has reached its memory limit, delete unused groups, raise coordinator.state.max.bytes or add the group to groups.exclude"
                 : "";
     }
 
@@ -186,7 +185,7 @@ public final class CoordinatorGroups implements LocalGroups {
                 throw new Refused(
                         error.code(),
                         "the offset of group " + Printable.of(group) + " for " + topic.name() + "-"
-                                + row.partitionIndex() + " was not stored: " + error.name() + hint(group, error));
+                                + row.partitionIndex() + " was not stored: " + error.name() + hint(error));
             }
             applied.add(new At(topic.name(), row.partitionIndex()));
         }));

@@ -1,7 +1,5 @@
 package io.kagami.broker.coordinator;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.TopicImage;
 import java.util.Map;
 
 /**
@@ -16,9 +14,4 @@ public record CoordinatorTopic(int partitions, int replicationFactor, Map<String
         configs = Map.copyOf(configs);
     }
 
-    /** An existing topic keeps its partition count when the configuration changes. */
-    int partitionsIn(ClusterImage image, String name) {
-        TopicImage existing = image.topics().get(name);
-        return existing == null ? partitions : existing.partitions();
-    }
 }

@@ -24,6 +24,7 @@ public final class GroupCoordinator implements AutoCloseable {
 
     private final CoordinatorTimerLoop timers = new CoordinatorTimerLoop();
     private final ShardedTopic<ShardHost> shards;
+    private final CoordinatorMemory memory;
     private volatile OffsetRetention retention;
 
     private GroupCoordinator(
@@ -31,6 +32,7 @@ public final class GroupCoordinator implements AutoCloseable {
             Partitions partitions,
             OffsetsTopic topic,
             GroupLimits limits,
+            CoordinatorMemory memory,
             Supplier<ConsumerLimits> consumerLimits,
             Clocks clocks) {
         // The coordinator starts before the mirrors. If they have stored anything, no offset expires until they are up.
@@ -38,6 +40,7 @@ public final class GroupCoordinator implements AutoCloseable {
                 ? OffsetRetention.NOT_STARTED
                 : OffsetRetention.NO_DELAY;
         this.retention = (group, name, partition) -> startMs;
+        this.memory = memory;
         this.shards = new ShardedTopic<>(
                 cluster,
                 partitions,
@@ -46,7 +49,7 @@ public final class GroupCoordinator implements AutoCloseable {
                 (partition, tenure) -> new ShardHost(
                         partition,
                         tenure,
-                        topic.asMade().partitionsIn(cluster.image(), OffsetsTopic.NAME),
+                        memory,
                         limits,
                         consumerLimits,
                         cluster,
@@ -64,10 +67,11 @@ public final class GroupCoordinator implements AutoCloseable {
             Partitions partitions,
             OffsetsTopic topic,
             GroupLimits limits,
+            CoordinatorMemory memory,
             Supplier<ConsumerLimits> consumerLimits,
             long expiryMs,
             Clocks clocks) {
-        GroupCoordinator coordinator = new GroupCoordinator(cluster, partitions, topic, limits, consumerLimits, clocks);
+        GroupCoordinator coordinator = new GroupCoordinator(cluster, partitions, topic, limits, memory, consumerLimits, clocks);
         coordinator.timers.every(LOOK_FOR_PARTITIONS_MS, coordinator.shards::openAll);
         coordinator.timers.every(
                 expiryMs, () -> coordinator.shards.open().forEach(host -> host.expire(coordinator.retention)));
@@ -75,6 +79,11 @@ public final class GroupCoordinator implements AutoCloseable {
         coordinator.shards.follow();
         coordinator.shards.openAll();
         return coordinator;
+    }
+
+    /** The transaction coordinator shares it. */
+    public CoordinatorMemory memory() {
+        return memory;
     }
 
     /** @param mirrors is called on the shards' loops */

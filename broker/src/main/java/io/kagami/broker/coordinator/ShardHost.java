@@ -11,6 +11,7 @@ import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.core.group.Outcome;
 import io.kagami.broker.core.group.RecordSizes;
+import io.kagami.broker.core.shard.Allowance;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.time.Clocks;
@@ -45,7 +46,6 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
     /** An event of groups. */
     public interface Event extends ShardRuntime.Event<GroupShard, Outcome> {}
 
-    private final int shards;
     private final GroupLimits limits;
     private final Supplier<ConsumerLimits> consumerLimits;
     private final Cluster cluster;
@@ -62,15 +62,14 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
     ShardHost(
             Partition partition,
             int tenure,
-            int shards,
+            CoordinatorMemory memory,
             GroupLimits limits,
             Supplier<ConsumerLimits> consumerLimits,
             Cluster cluster,
             Partitions partitions,
             Clocks clocks,
             CoordinatorTimerLoop timers) {
-        super(partition, tenure, clocks, timers);
-        this.shards = shards;
+        super(partition, tenure, memory, clocks, timers);
         this.limits = limits;
         this.consumerLimits = consumerLimits;
         this.cluster = cluster;
@@ -78,8 +77,8 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
     }
 
     @Override
-    GroupShard fresh() {
-        return new GroupShard(limits, consumerLimits.get(), cluster.image(), shards);
+    GroupShard fresh(Allowance allowance) {
+        return new GroupShard(limits, consumerLimits.get(), cluster.image(), allowance);
     }
 
     @Override

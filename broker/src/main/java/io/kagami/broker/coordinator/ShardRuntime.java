@@ -1,5 +1,6 @@
 package io.kagami.broker.coordinator;
 
+import io.kagami.broker.core.shard.Allowance;
 import io.kagami.broker.core.shard.Shard;
 import io.kagami.broker.core.shard.ShardOutcome;
 import io.kagami.broker.partition.Partition;
@@ -65,6 +66,7 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     private final int tenure;
     private final Clocks clocks;
     private final CoordinatorTimerLoop timers;
+    private final CoordinatorMemory.Share share;
     private final AtomicInteger waitingCount = new AtomicInteger();
 
     /** Written on the loop. */
@@ -86,7 +88,8 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     /** Why the log could not be read, null when it could; read by any thread. */
     private volatile String trouble;
 
-    ShardRuntime(Partition partition, int tenure, Clocks clocks, CoordinatorTimerLoop timers) {
+    ShardRuntime(Partition partition, int tenure, CoordinatorMemory memory, Clocks clocks, CoordinatorTimerLoop timers) {
+        this.share = memory.newShare();
         this.partition = partition;
         this.tenure = tenure;
         this.clocks = clocks;
@@ -94,7 +97,7 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
         this.timers = timers;
     }
 
-    abstract S fresh();
+    abstract S fresh(Allowance allowance);
 
     /** How to read the log into the shard. */
     abstract ShardLoad load(S into);
@@ -187,6 +190,7 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
             return;
         }
         phase = Phase.CLOSED;
+        share.settle(0);
         trouble = null;
         forget(Errors.NOT_COORDINATOR, name() + " has moved or is closing");
     }
@@ -373,6 +377,14 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
             failAsked(Errors.UNKNOWN_SERVER_ERROR, name() + " failed and is loaded again");
             beginLoad();
         }
+        settle();
+    }
+
+    /** Reports the size of the shard, unless growth that was granted is still being appended. */
+    private void settle() {
+        if (phase != Phase.CLOSED && !appending) {
+            share.settle(shard.bytes());
+        }
     }
 
     private void carryOut(O outcome) {
@@ -491,7 +503,7 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
         phase = Phase.LOADING;
         forget(Errors.COORDINATOR_NOT_AVAILABLE, name() + " is loaded again");
         renewal = partition.renewals();
-        shard = fresh();
+        shard = fresh(share);
         commits = new CommitQueue(partition, tenure, task -> post(() -> guard(task)), this::onCommitFailed);
         trouble = null;
         loadSome(null);
@@ -509,7 +521,9 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
         ShardLoad load;
         try {
             load = begun == null ? load(shard) : begun;
-            if (load.step()) {
+            boolean more = load.step();
+            settle();
+            if (more) {
                 post(() -> loadSome(load));
                 return;
             }
@@ -558,6 +572,7 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
 
     private void ready(ShardLoad from) {
         shard.onLoaded(nowMs());
+        settle();
         phase = Phase.READY;
         loaded(from);
         drain();

@@ -54,7 +54,7 @@ public final class TxnCoordinator implements AutoCloseable {
                 (partition, tenure) -> new TxnHost(
                         partition,
                         tenure,
-                        topic.asMade().partitionsIn(cluster.image(), TxnTopic.NAME),
+                        groups.memory(),
                         limits,
                         markers,
                         found,

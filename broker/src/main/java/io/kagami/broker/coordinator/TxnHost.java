@@ -1,5 +1,6 @@
 package io.kagami.broker.coordinator;
 
+import io.kagami.broker.core.shard.Allowance;
 import io.kagami.broker.core.txn.LostMarkers;
 import io.kagami.broker.core.txn.Txn;
 import io.kagami.broker.core.txn.TxnAnswer;
@@ -41,7 +42,6 @@ public final class TxnHost extends ShardRuntime<TxnShard, TxnOutcome> {
     /** An event of transactions. */
     public interface Event extends ShardRuntime.Event<TxnShard, TxnOutcome> {}
 
-    private final int shards;
     private final TxnLimits limits;
     private final TxnMarkers markers;
     private final MarkerRepair repair;
@@ -60,14 +60,13 @@ public final class TxnHost extends ShardRuntime<TxnShard, TxnOutcome> {
     TxnHost(
             Partition partition,
             int tenure,
-            int shards,
+            CoordinatorMemory memory,
             TxnLimits limits,
             TxnMarkers markers,
             MarkerRepair repair,
             Clocks clocks,
             CoordinatorTimerLoop timers) {
-        super(partition, tenure, clocks, timers);
-        this.shards = shards;
+        super(partition, tenure, memory, clocks, timers);
         this.limits = limits;
         this.markers = markers;
         this.repair = repair;
@@ -75,8 +74,8 @@ public final class TxnHost extends ShardRuntime<TxnShard, TxnOutcome> {
     }
 
     @Override
-    TxnShard fresh() {
-        return new TxnShard(limits, shards);
+    TxnShard fresh(Allowance allowance) {
+        return new TxnShard(limits, allowance);
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.kagami.broker.api.transactions.TransactionAdminHandler;
 import io.kagami.broker.api.transactions.TransactionHandler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.coordinator.CoordinatorGroups;
+import io.kagami.broker.coordinator.CoordinatorMemory;
 import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.coordinator.TxnCoordinator;
 import io.kagami.broker.core.group.OffsetRetention;
@@ -58,6 +59,7 @@ public final class GroupApis implements AutoCloseable {
                 partitions,
                 options.topic(),
                 options.limits(),
+                new CoordinatorMemory(options.stateBytesMax(), clocks::awakeMs),
                 options.consumers(),
                 options.expiryMs(),
                 clocks);

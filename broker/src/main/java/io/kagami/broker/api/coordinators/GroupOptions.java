@@ -14,6 +14,7 @@ import java.util.function.Supplier;
  * @param consumers the same of those of the consumer protocol; asked anew when settings of brokers have changed
  * @param topic how {@code __consumer_offsets} is made
  * @param expiryMs offsets.retention.check.interval.ms
+ * @param stateBytesMax coordinator.state.max.bytes
  * @param advertised by listener name, the host and port that its clients are sent to
  */
 public record GroupOptions(
@@ -21,6 +22,7 @@ public record GroupOptions(
         Supplier<ConsumerLimits> consumers,
         OffsetsTopic topic,
         long expiryMs,
+        long stateBytesMax,
         Function<String, HostPort> advertised) {
     private static final int PARTITIONS = 50;
     private static final int SEGMENT_BYTES = 100 << 20;
@@ -40,6 +42,7 @@ public record GroupOptions(
                 () -> ConsumerLimits.DEFAULT,
                 new OffsetsTopic(PARTITIONS, SEGMENT_BYTES),
                 EXPIRY_MS,
+                0,
                 advertised);
     }
 
@@ -50,16 +53,21 @@ public record GroupOptions(
                 consumers,
                 new OffsetsTopic(offsetsPartitions, topic.segmentBytes(), topic.replicationFactor()),
                 everyMs,
+                stateBytesMax,
                 advertised);
     }
 
     public GroupOptions withReplicationFactor(int replicas) {
         OffsetsTopic replicated = new OffsetsTopic(topic.partitions(), topic.segmentBytes(), replicas);
-        return new GroupOptions(limits, consumers, replicated, expiryMs, advertised);
+        return new GroupOptions(limits, consumers, replicated, expiryMs, stateBytesMax, advertised);
+    }
+
+    public GroupOptions withStateBytesMax(long bytes) {
+        return new GroupOptions(limits, consumers, topic, expiryMs, bytes, advertised);
     }
 
     /** As the other. */
     public GroupOptions with(Supplier<ConsumerLimits> other) {
-        return new GroupOptions(limits, other, topic, expiryMs, advertised);
+        return new GroupOptions(limits, other, topic, expiryMs, stateBytesMax, advertised);
     }
 }

@@ -3,6 +3,7 @@ package io.kagami.broker.core.group;
 import io.kagami.broker.core.group.GroupRecord.Generation;
 import io.kagami.broker.core.group.GroupRecord.StoredMember;
 import io.kagami.broker.core.group.Member.Protocol;
+import io.kagami.broker.core.shard.Allowance;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -35,6 +36,7 @@ final class ClassicGroup {
 
     private final Set<String> unsynced = new LinkedHashSet<>();
 
+    private long pendingBytes;
     private GroupPhase phase = GroupPhase.EMPTY;
     private String protocolType = "";
     private String protocol;
@@ -119,16 +121,26 @@ final class ClassicGroup {
         return pendingIds.contains(memberId);
     }
 
+    Set<String> pendingIds() {
+        return Collections.unmodifiableSet(pendingIds);
+    }
+
     int pendingCount() {
         return pendingIds.size();
     }
 
     void addPending(String memberId) {
-        pendingIds.add(memberId);
+        if (pendingIds.add(memberId)) {
+ pendingBytes += Footprint.pending(memberId);
+}
     }
 
     boolean removePending(String memberId) {
-        return pendingIds.remove(memberId);
+        boolean removed = pendingIds.remove(memberId);
+ if (removed) {
+ pendingBytes -= Footprint.pending(memberId);
+}
+ return removed;
     }
 
     Set<String> unsynced() {
@@ -185,7 +197,7 @@ final class ClassicGroup {
         if (member.isStatic()) {
             staticIds.put(member.instanceId(), member.id());
         }
-        pendingIds.remove(member.id());
+        removePending(member.id());
     }
 
     void remove(Member member) {
@@ -287,6 +299,15 @@ final class ClassicGroup {
         return best;
     }
 
+    /** The {@link Footprint} of the group with its members and offsets. */
+    long bytes() {
+        long bytes = Footprint.group(groupId) + Allowance.text(protocolType) + pendingBytes + offsets.bytes();
+        for (Member member : members.values()) {
+            bytes += Footprint.member(member);
+        }
+        return bytes;
+    }
+
     /** Bytes that its record would take, near enough for a bound, without one member. */
     long bytesWithout(String memberId) {
         long bytes = 0;
@@ -328,6 +349,7 @@ final class ClassicGroup {
         if (value == null) {
             gone.addAll(pendingIds);
             pendingIds.clear();
+ pendingBytes = 0;
             protocolType = "";
             protocol = null;
             leader = null;

@@ -95,15 +95,10 @@ final class ClassicMembers {
             throw new GroupRefusal(Errors.MEMBER_ID_REQUIRED, "");
         }
         ConsumerProtocolSubscription wants = subscription(protocols);
-        groups.checkNames(
-                group.groupId(),
-                NameBudget.weight(memberId, instanceId, join.clientId(), wants.rackId())
-                        - ConsumerGroups.weightOfSeat(group, memberId, instanceId));
         GroupDraft draft = new GroupDraft(group);
         Seat old = group.staticMember(instanceId);
         if (old != null && unknown) {
             draft.replace(old, memberId);
-            groups.forgetTimers(group, old);
         } else if (instanceId != null && !unknown) {
             ConsumerGroups.checkInstance(old, memberId, instanceId);
         }
@@ -122,6 +117,12 @@ final class ClassicMembers {
         if (draft.group().isAssigned() || !groups.becomesClassic(draft.group())) {
             rules.assign(draft, out.nowMs);
             rules.reconcile(draft, memberId, narrowed, new EmbeddedProtocol(rules.image()).owned(wants));
+        }
+        if (!groups.hasRoom(draft, old != null || group.member(memberId) != null)) {
+            throw ConsumerGroups.noRoom();
+        }
+        if (old != null && unknown) {
+            groups.forgetTimers(group, old);
         }
         Seat seat = draft.group().member(memberId);
         deadlines.cancel(ConsumerGroups.key(group, Kind.CLASSIC_JOIN, seat));
@@ -213,7 +214,9 @@ final class ClassicMembers {
         groups.heard(group, seat, out.nowMs);
         GroupDraft draft = new GroupDraft(group);
         rules.assign(draft, out.nowMs); // maybe nobody else is left who would cause it
-        if (!draft.records().isEmpty()) {
+        if (!groups.hasRoom(draft, true)) {
+ draft = new GroupDraft(group);
+ } else if (!draft.records().isEmpty()) {
             groups.commit(draft, out, "a new assignment is due");
         }
         Holding holding = seat.holding();

@@ -2,6 +2,7 @@ package io.kagami.broker.core.group;
 
 import io.kagami.broker.core.group.GroupRecord.Metadata;
 import io.kagami.broker.core.group.Member.Protocol;
+import io.kagami.broker.core.shard.Allowance;
 import io.kagami.protocol.LongNames;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,19 +37,19 @@ final class ClassicRules {
 
     private final GroupLimits limits;
     private final Map<String, ClassicGroup> groups;
-    private final NameBudget names;
+    private final Allowance allowance;
     private final Deadlines deadlines;
     private final Rebalance rebalance;
 
     ClassicRules(
             GroupLimits limits,
             Map<String, ClassicGroup> groups,
-            NameBudget names,
+            Allowance allowance,
             Deadlines deadlines,
             Rebalance rebalance) {
         this.limits = limits;
         this.groups = groups;
-        this.names = names;
+        this.allowance = allowance;
         this.deadlines = deadlines;
         this.rebalance = rebalance;
     }
@@ -69,7 +70,7 @@ final class ClassicRules {
             if (!unknown) {
                 return refuseJoin(token, request.memberId(), Errors.UNKNOWN_MEMBER_ID, out);
             }
-            if (groups.size() >= limits.groupsMax() || !names.admitsGroup(request.groupId())) {
+            if (groups.size() >= limits.groupsMax()) {
                 return refuseJoin(token, "", Errors.COORDINATOR_NOT_AVAILABLE, out);
             }
             group = new ClassicGroup(LongNames.share(request.groupId()));
@@ -84,6 +85,9 @@ final class ClassicRules {
         }
         if (!group.accepts(request.protocolType(), protocols)) {
             return refuseJoin(token, request.memberId(), Errors.INCONSISTENT_GROUP_PROTOCOL, out);
+        }
+        if (!hasRoom(group, join, ask)) {
+            return refuseJoin(token, request.memberId(), Errors.COORDINATOR_NOT_AVAILABLE, out);
         }
         if (unknown) {
             joinUnknown(group, join, ask, out);
@@ -103,7 +107,7 @@ final class ClassicRules {
             return Errors.INVALID_REQUEST;
         }
         if (group.bytesWithout(memberId) + bytes > limits.groupBytesMax()
-                || (group.member(memberId) == null && !(namesFit(group, join) && longNamesFit(group, join)))) {
+                || (group.member(memberId) == null && !namesFit(group, join))) {
             return Errors.GROUP_MAX_SIZE_REACHED;
         }
         boolean counted = group.member(memberId) != null || group.isPending(memberId);
@@ -125,13 +129,30 @@ final class ClassicRules {
         return characters <= RecordSizes.MEMBER_NAMES_CHARACTERS_MAX;
     }
 
-    private boolean longNamesFit(ClassicGroup group, GroupShard.Join join) {
-        String instanceId = join.request().groupInstanceId();
-        Member old = instanceId == null ? null : group.staticMember(instanceId);
-        long added = NameBudget.weight(null, instanceId, join.clientId(), null)
-                + LongNames.weight(join.request().protocolType());
-        long replaced = LongNames.weight(group.protocolType()) + (old == null ? 0 : NameBudget.weight(old));
-        return names.admits(group.groupId(), added - replaced);
+    /** A member that only asks for its ID needs the room too, because it joins next. */
+    private boolean hasRoom(ClassicGroup group, GroupShard.Join join, JoinAsk ask) {
+        JoinGroupRequestData request = join.request();
+        String memberId = request.memberId();
+        if (!memberId.isEmpty() && !group.isPending(memberId)) {
+            Member known = group.member(memberId);
+            return known == null
+                    || allowance.admits(Footprint.protocols(ask.protocols()) - Footprint.protocols(known.protocols), true);
+        }
+        Member next = member(memberId.isEmpty() ? newMemberId(join) : memberId, join, ask);
+        Member old = next.isStatic() ? group.staticMember(next.instanceId()) : null;
+        if (old != null) {
+            next.assignment = old.assignment;
+            return allowance.admits(Footprint.member(next) - Footprint.member(old), true);
+        }
+        long growth = Footprint.member(next)
+                + (group.members().isEmpty() ? Allowance.text(request.protocolType()) : 0)
+                + (groups.containsKey(group.groupId()) ? 0 : Footprint.group(group.groupId()));
+        return allowance.admits(growth, false);
+    }
+
+    private static String newMemberId(GroupShard.Join join) {
+        String prefix = Objects.requireNonNullElse(join.request().groupInstanceId(), join.clientId());
+        return prefix.substring(0, Math.min(prefix.length(), MEMBER_ID_PREFIX_MAX)) + "-" + join.uniqueSuffix();
     }
 
     private static int length(String nameOrNull) {
@@ -141,9 +162,7 @@ final class ClassicRules {
     private void joinUnknown(ClassicGroup group, GroupShard.Join join, JoinAsk ask, Outcome.Builder out) {
         JoinGroupRequestData request = join.request();
         String instanceId = request.groupInstanceId();
-        String prefix = instanceId != null ? instanceId : join.clientId();
-        String memberId =
-                prefix.substring(0, Math.min(prefix.length(), MEMBER_ID_PREFIX_MAX)) + "-" + join.uniqueSuffix();
+        String memberId = newMemberId(join);
         Member old = instanceId == null ? null : group.staticMember(instanceId);
         if (instanceId == null && join.version() >= MEMBER_ID_REQUIRED_FROM) {
             group.addPending(memberId);
@@ -290,7 +309,15 @@ final class ClassicRules {
                 Rebalance.answerSync(member, Errors.INVALID_REQUEST, out);
                 return out.build();
             }
-            rebalance.assign(group, assignments, out);
+            long growth = group.members().stream()
+                    .mapToLong(each -> Footprint.assignment(assignments.getOrDefault(each.id(), Member.NOTHING))
+                            - Footprint.assignment(each.assignment))
+                    .sum();
+            if (allowance.admits(growth, true)) {
+                rebalance.assign(group, assignments, out);
+            } else {
+                Rebalance.answerSync(member, Errors.COORDINATOR_NOT_AVAILABLE, out);
+            }
         }
         return out.build();
     }

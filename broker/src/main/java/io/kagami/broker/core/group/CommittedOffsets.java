@@ -12,20 +12,27 @@ import java.util.function.BiPredicate;
 /** The committed offsets of one group, by topic and partition. */
 final class CommittedOffsets {
     private final NavigableMap<String, NavigableMap<Integer, Commit>> topics = new TreeMap<>();
+    private long bytes;
 
     /** A null value removes. */
     void put(String topic, int partition, Commit value) {
-        if (value != null) {
-            topics.computeIfAbsent(topic, name -> new TreeMap<>()).put(partition, value);
-            return;
-        }
         NavigableMap<Integer, Commit> partitions = topics.get(topic);
-        if (partitions != null) {
-            partitions.remove(partition);
-            if (partitions.isEmpty()) {
-                topics.remove(topic);
-            }
+        if (partitions == null) {
+            partitions = new TreeMap<>();
+            topics.put(topic, partitions);
+            bytes += Footprint.topic(topic);
         }
+        Commit before = value == null ? partitions.remove(partition) : partitions.put(partition, value);
+        bytes += Footprint.offset(value) - Footprint.offset(before);
+        if (partitions.isEmpty()) {
+            topics.remove(topic);
+            bytes -= Footprint.topic(topic);
+        }
+    }
+
+    /** See {@link Footprint}. */
+    long bytes() {
+        return bytes;
     }
 
     /** Null when nothing is committed. */

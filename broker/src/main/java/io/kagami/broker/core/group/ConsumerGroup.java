@@ -59,9 +59,11 @@ final class ConsumerGroup {
     private TargetStamp target = NO_TARGET;
     private boolean stored;
     private boolean oldTopics;
+    private long bytes;
 
     ConsumerGroup(String groupId) {
         this.groupId = groupId;
+        this.bytes = Footprint.group(groupId);
         this.members = new TreeMap<>();
         this.early = new HashMap<>();
         this.staticIds = new HashMap<>();
@@ -80,6 +82,7 @@ final class ConsumerGroup {
         this.target = from.target;
         this.stored = from.stored;
         this.oldTopics = from.oldTopics;
+        this.bytes = from.bytes;
     }
 
     ConsumerGroup copy() {
@@ -97,8 +100,10 @@ final class ConsumerGroup {
         } else if (record instanceof Current row) {
             hold(row.memberId(), row.value());
         } else if (record instanceof Target row) {
+            bytes += Footprint.target(row.value()) - Footprint.target(targets.get(row.memberId()));
             put(targets, row.memberId(), row.value());
         } else if (record instanceof Regex row) {
+            bytes += Footprint.regex(row.regex(), row.value()) - Footprint.regex(row.regex(), regexes.get(row.regex()));
             put(regexes, row.regex(), row.value());
         } else if (record instanceof OldTopics row) {
             oldTopics = row.present();
@@ -107,6 +112,7 @@ final class ConsumerGroup {
 
     private void hold(String memberId, Holding holding) {
         Seat seat = members.get(memberId);
+        bytes += Footprint.holding(holding) - Footprint.holding(seat == null ? early.get(memberId) : seat.holding());
         if (seat == null) {
             put(early, memberId, holding);
         } else {
@@ -116,10 +122,14 @@ final class ConsumerGroup {
 
     private void seat(String memberId, Membership profile) {
         Seat before = members.remove(memberId);
+        if (before != null) {
+            bytes -= Footprint.profile(memberId, before.profile()) + (profile == null ? Footprint.holding(before.holding()) : 0);
+        }
         if (before != null && before.profile().instanceId() != null) {
             staticIds.remove(before.profile().instanceId(), memberId);
         }
         if (profile != null) {
+            bytes += Footprint.profile(memberId, profile);
             Holding known = before == null ? early.remove(memberId) : before.holding();
             members.put(memberId, new Seat(memberId, profile, known == null ? Holding.NONE : known));
             if (profile.instanceId() != null) {
@@ -138,6 +148,11 @@ final class ConsumerGroup {
 
     String groupId() {
         return groupId;
+    }
+
+    /** The {@link Footprint} of the group without its offsets. */
+    long bytes() {
+        return bytes;
     }
 
     int epoch() {

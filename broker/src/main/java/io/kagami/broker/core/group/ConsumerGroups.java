@@ -6,11 +6,13 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.Membership;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Step;
 import io.kagami.broker.core.group.Deadlines.Kind;
 import io.kagami.broker.core.group.GroupRecord.Metadata;
+import io.kagami.broker.core.shard.Allowance;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -28,29 +30,27 @@ import org.apache.kafka.common.protocol.Errors;
 /** The groups of the consumer protocol (KIP-848) of one shard, and how their members' heartbeats are answered. */
 final class ConsumerGroups {
     private static final int JOINING = 0;
-    private static final String NO_ROOM_FOR_NAMES =
-            "The coordinator has reached its limit on long names. Use IDs of at most "
-                    + LongNames.ORDINARY_CHARACTERS_MAX + " characters, or delete unused groups that have longer ones.";
     static final Set<Kind> MEMBER_TIMERS = EnumSet.of(Kind.MEMBER, Kind.REVOKE, Kind.CLASSIC_JOIN, Kind.CLASSIC_SYNC);
 
-    private final Map<String, ConsumerGroup> groups;
+    private final Map<String, ConsumerGroup> groups = new HashMap<>();
+    private final int groupsMax;
     private final Map<String, ClassicGroup> classic;
-    private final NameBudget names;
+    private final Allowance allowance;
     private final Deadlines deadlines;
     private final ConsumerRules rules;
     private final Migration migration;
 
     ConsumerGroups(
-            Map<String, ConsumerGroup> groups,
+            int groupsMax,
             Map<String, ClassicGroup> classic,
-            NameBudget names,
+            Allowance allowance,
             Deadlines deadlines,
             ConsumerRules rules,
             Migration migration) {
         this.migration = migration;
-        this.groups = groups;
+        this.groupsMax = groupsMax;
         this.classic = classic;
-        this.names = names;
+        this.allowance = allowance;
         this.deadlines = deadlines;
         this.rules = rules;
     }
@@ -134,7 +134,7 @@ final class ConsumerGroups {
         String memberId = request.memberId().isEmpty() ? beat.newId() : request.memberId();
         Map<Uuid, Set<Integer>> owned = owned(request);
         mayJoin(draft.group(), memberId, request.instanceId());
-        long replaced = weightOfSeat(draft.group(), memberId, request.instanceId());
+        Seat predecessor = draft.group().staticMember(request.instanceId());
         Seat before = request.instanceId() == null
                 ? dynamic(draft.group(), memberId, request, owned)
                 : fixed(draft, memberId, request, owned);
@@ -143,10 +143,15 @@ final class ConsumerGroups {
                     Errors.FENCED_MEMBER_EPOCH, "The member's state is not known here: it must join anew.");
         }
         Membership profile = profile(before, beat);
-        checkNames(request.groupId(), NameBudget.weight(memberId, profile) - replaced);
         boolean narrowed = rules.update(draft, memberId, profile, Optional.of(beat.visibleTopics()), out.nowMs);
         rules.assign(draft, out.nowMs);
         rules.reconcile(draft, memberId, narrowed, owned);
+        if (!hasRoom(draft, before != null)) {
+            draft = unchanged(request.groupId(), memberId, profile);
+        }
+        if (predecessor != null && draft.group().member(predecessor.memberId()) == null) {
+            forgetTimers(draft.group(), predecessor);
+        }
         Seat after = draft.group().member(memberId);
         heard(draft.group(), after, out.nowMs);
         watchRevocation(draft.group(), before, after, out.nowMs);
@@ -177,8 +182,8 @@ final class ConsumerGroups {
         if (other != null && other.phase() != GroupPhase.EMPTY) {
             return migration.toConsumer(other);
         }
-        if (!names.admitsGroup(groupId)) {
-            throw new GroupRefusal(Errors.COORDINATOR_NOT_AVAILABLE, NO_ROOM_FOR_NAMES);
+        if (other == null && groups.size() >= groupsMax) {
+            throw new GroupRefusal(Errors.COORDINATOR_NOT_AVAILABLE, "This partition of the coordinator has " + groupsMax + " consumer groups, which is its limit. Delete unused groups.");
         }
         GroupDraft draft = new GroupDraft(new ConsumerGroup(LongNames.share(groupId)));
         if (other != null) {
@@ -203,17 +208,33 @@ final class ConsumerGroups {
         }
     }
 
-    /** The weight of the long names that the member, or its static predecessor, has in the group. */
-    static long weightOfSeat(ConsumerGroup group, String memberId, String instanceId) {
-        Seat seat = group.member(memberId) == null ? group.staticMember(instanceId) : group.member(memberId);
-        return seat == null ? 0 : NameBudget.weight(seat.memberId(), seat.profile());
+    /** Whether the draft may be committed. */
+    boolean hasRoom(GroupDraft draft, boolean knownMember) {
+        String groupId = draft.group().groupId();
+        ConsumerGroup real = groups.get(groupId);
+        ClassicGroup former = draft.former();
+        long before = real != null ? real.bytes() : former != null ? former.bytes() - former.offsets().bytes() : 0;
+        if (allowance.admits(draft.group().bytes() - before, knownMember)) {
+            return true;
+        }
+        rules.forget(groupId);
+        return false;
     }
 
-    /** Also applies to a known member, because any request can replace its IDs with longer ones. */
-    void checkNames(String groupId, long added) {
-        if (!names.admits(groupId, added)) {
-            throw new GroupRefusal(Errors.GROUP_MAX_SIZE_REACHED, NO_ROOM_FOR_NAMES);
+    /** Without room, a member that asks for nothing new keeps its partitions, and its next assignment waits. Any other is refused. */
+    private GroupDraft unchanged(String groupId, String memberId, Membership profile) {
+        ConsumerGroup real = groups.get(groupId);
+        Seat seat = real == null ? null : real.member(memberId);
+        if (seat == null || seat.holding().epoch() <= JOINING || !seat.profile().equals(profile)) {
+            throw noRoom();
         }
+        return new GroupDraft(real);
+    }
+
+    static GroupRefusal noRoom() {
+        return new GroupRefusal(
+                Errors.COORDINATOR_NOT_AVAILABLE,
+                "The coordinator has reached its memory limit. Delete unused groups, or raise coordinator.state.max.bytes.");
     }
 
     /** Each member's record has both IDs in its key. */

@@ -5,8 +5,8 @@ import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupRecord.Metadata;
 import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.group.Outcome.Reply;
+import io.kagami.broker.core.shard.Allowance;
 import io.kagami.broker.core.shard.Shard;
-import io.kagami.protocol.LongNames;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -17,6 +17,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -53,23 +54,37 @@ public final class GroupShard implements Shard<Outcome> {
     private final OpenCommits open = new OpenCommits();
     private final OffsetRules offsets;
     private boolean live;
+    /** The {@link Footprint} of all groups. */
+    private long groupBytes;
 
     /** @param image the topics as they are now; {@link #onImage} tells of changes */
-    public GroupShard(GroupLimits limits, ConsumerLimits consumerLimits, ClusterImage image) {
-        this(limits, consumerLimits, image, 1);
-    }
-
-    /** @param shards the number of shards that divide the limit on long names among them */
-    public GroupShard(GroupLimits limits, ConsumerLimits consumerLimits, ClusterImage image, int shards) {
-        Map<String, ConsumerGroup> consumerGroups = new HashMap<>();
-        NameBudget names = new NameBudget(LongNames.charactersPerShard(shards), groups, consumerGroups);
+    public GroupShard(GroupLimits limits, ConsumerLimits consumerLimits, ClusterImage image, Allowance allowance) {
         this.rebalance = new Rebalance(limits, deadlines);
-        this.classic = new ClassicRules(limits, groups, names, deadlines, rebalance);
+        this.classic = new ClassicRules(limits, groups, allowance, deadlines, rebalance);
         this.rules = new ConsumerRules(consumerLimits, image);
         this.consumers =
-                new ConsumerGroups(consumerGroups, groups, names, deadlines, rules, new Migration(rules, limits));
+                new ConsumerGroups(limits.groupsMax(), groups, allowance, deadlines, rules, new Migration(rules, limits));
         this.members = new ClassicMembers(consumers, rules, deadlines);
-        this.offsets = new OffsetRules(limits, groups, names, consumers, open, rebalance);
+        this.offsets = new OffsetRules(limits, groups, allowance, consumers, open, rebalance);
+    }
+
+    @Override
+    public long bytes() {
+        return groupBytes + open.bytes();
+    }
+
+    private long bytesOf(String groupId) {
+        ClassicGroup group = groups.get(groupId);
+        ConsumerGroup modern = consumers.get(groupId);
+        return (group == null ? 0 : group.bytes()) + (modern == null ? 0 : modern.bytes());
+    }
+
+    /** Runs an event that may change one group in memory, and keeps the sum current. */
+    private Outcome counted(String groupId, Supplier<Outcome> event) {
+        long before = bytesOf(groupId);
+        Outcome outcome = event.get();
+        groupBytes += bytesOf(groupId) - before;
+        return outcome;
     }
 
     /** The cluster's topics have changed: consumer groups notice with the next heartbeat of a member. */
@@ -117,15 +132,17 @@ public final class GroupShard implements Shard<Outcome> {
 
     /** The only writer of what the log holds. While loading no timers run. */
     public void replay(GroupRecord record) {
+        if (record instanceof Offset offset) {
+            replay(offset); // It counts itself, so that a commit does not walk the members.
+            return;
+        }
+        long before = bytesOf(record.groupId());
         if (record instanceof ConsumerGroupRecord modern) {
             replay(modern);
-        } else if (record instanceof Offset offset) {
-            replay(offset);
-        } else if (record instanceof Metadata metadata) {
-            replay(metadata);
         } else {
-            throw new AssertionError(record);
+            replay((Metadata) record);
         }
+        groupBytes += bytesOf(record.groupId()) - before;
     }
 
     private void replay(ConsumerGroupRecord record) {
@@ -139,13 +156,20 @@ public final class GroupShard implements Shard<Outcome> {
     private void replay(Offset record) {
         ClassicGroup group = record.value() == null ? groups.get(record.groupId()) : kept(record.groupId());
         if (group != null) {
+            long before = group.offsets().bytes();
             group.offsets().put(record.topic(), record.partition(), record.value());
+            groupBytes += group.offsets().bytes() - before;
         }
     }
 
     /** A group that has had offsets stays without them until it is deleted or expires, as in Kafka. */
     private ClassicGroup kept(String groupId) {
-        ClassicGroup group = groups.computeIfAbsent(groupId, ClassicGroup::new);
+        ClassicGroup group = groups.get(groupId);
+        if (group == null) {
+            group = new ClassicGroup(groupId);
+            groups.put(groupId, group);
+            groupBytes += group.bytes();
+        }
         group.keep();
         return group;
     }
@@ -221,9 +245,13 @@ public final class GroupShard implements Shard<Outcome> {
     @Override
     public Outcome onTimer(long nowMs) {
         Deadlines.Key due = deadlines.takeDue(nowMs);
-        Outcome.Builder out = new Outcome.Builder(due == null ? "" : due.groupId(), nowMs);
-        ClassicGroup group = due == null ? null : groups.get(due.groupId());
-        if (due != null && ConsumerGroups.MEMBER_TIMERS.contains(due.kind())) {
+        return due == null ? new Outcome.Builder("", nowMs).build() : counted(due.groupId(), () -> timer(due, nowMs));
+    }
+
+    private Outcome timer(Deadlines.Key due, long nowMs) {
+        Outcome.Builder out = new Outcome.Builder(due.groupId(), nowMs);
+        ClassicGroup group = groups.get(due.groupId());
+        if (ConsumerGroups.MEMBER_TIMERS.contains(due.kind())) {
             consumers.onTimer(due, out);
         } else if (group != null) {
             switch (due.kind()) {
@@ -241,6 +269,10 @@ public final class GroupShard implements Shard<Outcome> {
 
     /** Replies with {@link JoinGroupResponseData}. */
     public Outcome onJoin(long token, Join join, long nowMs) {
+        return counted(join.request().groupId(), () -> join(token, join, nowMs));
+    }
+
+    private Outcome join(long token, Join join, long nowMs) {
         ConsumerGroup modern = consumers.get(join.request().groupId());
         if (modern == null) {
             return classic.join(token, join, nowMs);
@@ -271,7 +303,7 @@ public final class GroupShard implements Shard<Outcome> {
     public Outcome onLeave(long token, String groupId, List<MemberIdentity> leaving, long nowMs) {
         ConsumerGroup modern = withMembers(groupId);
         return modern == null
-                ? classic.leave(token, groupId, leaving, nowMs)
+                ? counted(groupId, () -> classic.leave(token, groupId, leaving, nowMs))
                 : members.leave(token, modern, leaving, nowMs);
     }
 
@@ -427,6 +459,10 @@ public final class GroupShard implements Shard<Outcome> {
     /** The records of {@code failed} were not written; its replies must not be sent but those of the result. */
     @Override
     public Outcome onRefused(Outcome failed, Errors why, long nowMs) {
+        return counted(failed.groupId(), () -> refused(failed, why, nowMs));
+    }
+
+    private Outcome refused(Outcome failed, Errors why, long nowMs) {
         Outcome.Builder out = new Outcome.Builder(failed.groupId(), nowMs);
         for (Reply reply : failed.replies()) {
             out.reply(reply.token(), Refusals.instead(reply.body(), why));
@@ -454,6 +490,10 @@ public final class GroupShard implements Shard<Outcome> {
     /** As the other, of the consumer protocol. */
     ConsumerGroup consumerGroup(String groupId) {
         return consumers.get(groupId);
+    }
+
+    long groupBytes() {
+        return groupBytes;
     }
 
     int timers() {

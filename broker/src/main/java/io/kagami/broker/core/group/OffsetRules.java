@@ -3,6 +3,7 @@ package io.kagami.broker.core.group;
 import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupRecord.Metadata;
 import io.kagami.broker.core.group.GroupRecord.Offset;
+import io.kagami.broker.core.shard.Allowance;
 import io.kagami.protocol.LongNames;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -38,7 +39,7 @@ final class OffsetRules {
 
     private final GroupLimits limits;
     private final Map<String, ClassicGroup> groups;
-    private final NameBudget names;
+    private final Allowance allowance;
     private final ConsumerGroups consumers;
     private final OpenCommits open;
     private final Rebalance rebalance;
@@ -46,7 +47,7 @@ final class OffsetRules {
     OffsetRules(
             GroupLimits limits,
             Map<String, ClassicGroup> groups,
-            NameBudget names,
+            Allowance allowance,
             ConsumerGroups consumers,
             OpenCommits open,
             Rebalance rebalance) {
@@ -54,7 +55,7 @@ final class OffsetRules {
         this.limits = limits;
         this.open = open;
         this.groups = groups;
-        this.names = names;
+        this.allowance = allowance;
         this.rebalance = rebalance;
     }
 
@@ -68,22 +69,14 @@ final class OffsetRules {
         if (error == Errors.NONE && group != null && group.member(request.memberId()) != null) {
             rebalance.heard(group, group.member(request.memberId()), nowMs);
         }
-        return store(token, request, error, out, nowMs);
+        return store(token, request, error, producer, out);
     }
 
     /** A mirror is no member, and its commit is not fenced by the group's generation. */
     Outcome sync(long token, OffsetCommitRequestData request, long nowMs) {
-        boolean fits = groups.containsKey(request.groupId()) || hasRoomFor(request.groupId());
-        return store(
-                token,
-                request,
-                fits ? Errors.NONE : Errors.COORDINATOR_NOT_AVAILABLE,
-                new Outcome.Builder(request.groupId(), nowMs),
-                nowMs);
-    }
-
-    private boolean hasRoomFor(String groupId) {
-        return groups.size() < limits.groupsMax() && names.admitsGroup(groupId);
+        boolean fits = groups.containsKey(request.groupId()) || groups.size() < limits.groupsMax();
+        Errors error = fits ? Errors.NONE : Errors.COORDINATOR_NOT_AVAILABLE;
+        return store(token, request, error, null, new Outcome.Builder(request.groupId(), nowMs));
     }
 
     /** Members whose subscriptions are not known count as subscribing to every topic. */
@@ -112,24 +105,40 @@ final class OffsetRules {
         return found;
     }
 
-    private Outcome store(long token, OffsetCommitRequestData request, Errors error, Outcome.Builder out, long nowMs) {
+    private Outcome store(long token, OffsetCommitRequestData request, Errors error, Outcome.Producer producer, Outcome.Builder out) {
         OffsetCommitResponseData reply = new OffsetCommitResponseData();
         Errors refusal = error == Errors.NONE && !RecordSizes.fitsInOneBatch(request)
                 ? Errors.INVALID_COMMIT_OFFSET_SIZE
                 : error;
+        ClassicGroup group = groups.get(request.groupId());
+        CommittedOffsets known = group == null ? new CommittedOffsets() : group.offsets();
+        long groupBytes = group == null ? Footprint.group(request.groupId()) : 0;
+        String groupId = LongNames.share(request.groupId());
         for (OffsetCommitRequestTopic topic : request.topics()) {
             OffsetCommitResponseTopic answered =
                     new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
             reply.topics().add(answered);
+            long topicBytes = known.all().containsKey(topic.name()) ? 0 : Footprint.topic(topic.name());
             for (OffsetCommitRequestPartition partition : topic.partitions()) {
                 Errors own = refusal != Errors.NONE ? refusal : mayStore(partition);
+                if (own == Errors.NONE) {
+                    Offset record = record(groupId, request, topic, partition, out.nowMs);
+                    Commit before = known.get(topic.name(), partition.partitionIndex());
+                    long growth = producer == null
+                            ? topicBytes + Footprint.offset(record.value()) - Footprint.offset(before)
+                            : open.growth(producer.id(), record);
+                    if (allowance.admits(groupBytes + growth, before != null)) {
+                        out.append(record);
+                        groupBytes = 0;
+                        topicBytes = 0;
+                    } else {
+                        own = Errors.COORDINATOR_NOT_AVAILABLE;
+                    }
+                }
                 answered.partitions()
                         .add(new OffsetCommitResponsePartition()
                                 .setPartitionIndex(partition.partitionIndex())
                                 .setErrorCode(own.code()));
-                if (own == Errors.NONE) {
-                    out.append(record(request, topic, partition, nowMs));
-                }
             }
         }
         return out.reply(token, reply).build();
@@ -141,7 +150,7 @@ final class OffsetRules {
         int generation = request.generationIdOrMemberEpoch();
         if (group == null) {
             if (generation < 0) {
-                return hasRoomFor(request.groupId()) ? Errors.NONE : Errors.COORDINATOR_NOT_AVAILABLE;
+                return groups.size() < limits.groupsMax() ? Errors.NONE : Errors.COORDINATOR_NOT_AVAILABLE;
             }
             return version >= GROUP_ID_NOT_FOUND_FROM ? Errors.GROUP_ID_NOT_FOUND : Errors.ILLEGAL_GENERATION;
         }
@@ -172,6 +181,7 @@ final class OffsetRules {
     }
 
     private static Offset record(
+            String groupId,
             OffsetCommitRequestData request,
             OffsetCommitRequestTopic topic,
             OffsetCommitRequestPartition partition,
@@ -181,7 +191,7 @@ final class OffsetRules {
         long expireMs = retentionMs < 0 ? -1 : Math.max(nowMs, nowMs + retentionMs);
         int epoch = Math.max(partition.committedLeaderEpoch(), -1);
         return new Offset(
-                LongNames.share(request.groupId()),
+                groupId,
                 topic.name(),
                 partition.partitionIndex(),
                 new Commit(partition.committedOffset(), epoch, metadata, nowMs, expireMs));

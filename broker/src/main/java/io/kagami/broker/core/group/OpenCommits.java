@@ -15,16 +15,37 @@ final class OpenCommits {
     record Waiting(long offset, GroupRecord record) {}
 
     private final Map<Long, Map<GroupRecord, Waiting>> byProducer = new HashMap<>();
+    private long bytes;
 
     void add(long producerId, GroupRecord record, long offset) {
+        bytes += growth(producerId, record);
         byProducer
                 .computeIfAbsent(producerId, id -> new LinkedHashMap<>())
                 .put(keyOf(record), new Waiting(offset, record));
     }
 
+    /** See {@link Footprint}. */
+    long bytes() {
+        return bytes;
+    }
+
+    /** What {@link #add} would add to {@link #bytes}. */
+    long growth(long producerId, GroupRecord record) {
+        GroupRecord key = keyOf(record);
+        Waiting before = byProducer.getOrDefault(producerId, Map.of()).get(key);
+        return Footprint.open(record) - (before == null ? 0 : bytesOf(key, before));
+    }
+
+    private static long bytesOf(GroupRecord key, Waiting waiting) {
+        return Footprint.open(waiting.record() == null ? key : waiting.record());
+    }
+
     /** What counts now, in the order of the log. */
     List<Waiting> end(long producerId, boolean commit) {
         Map<GroupRecord, Waiting> ended = byProducer.remove(producerId);
+        if (ended != null) {
+            ended.forEach((key, waiting) -> bytes -= bytesOf(key, waiting));
+        }
         return ended == null || !commit
                 ? List.of()
                 : ended.values().stream().filter(each -> each.record() != null).toList();
@@ -39,10 +60,12 @@ final class OpenCommits {
         for (Map<GroupRecord, Waiting> each : byProducer.values()) {
             Waiting older = each.get(key);
             if (older != null && older.offset() < offset) {
+                bytes -= bytesOf(key, older);
                 if (record.equals(key)) {
                     each.remove(key);
                 } else {
                     each.put(key, new Waiting(older.offset(), null));
+                    bytes += Footprint.open(key);
                 }
             }
         }

@@ -10,6 +10,9 @@ import org.apache.kafka.common.protocol.Errors;
  * @param <O> what an event leads to
  */
 public interface Shard<O extends ShardOutcome> {
+    /** The estimated heap that the state takes. It is a running sum. */
+    long bytes();
+
     /** The log is read. */
     void onLoaded(long nowMs);
 

@@ -1,7 +1,7 @@
 package io.kagami.broker.core.txn;
 
+import io.kagami.broker.core.shard.Allowance;
 import io.kagami.broker.core.shard.Shard;
-import io.kagami.protocol.LongNames;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,6 +27,13 @@ public final class TxnShard implements Shard<TxnOutcome> {
 
     private static final int ID_BYTES_MAX = Short.MAX_VALUE;
 
+    /** Estimated heap of an ID with its map entries and deadline, and of each partition of its transaction. */
+    private static final long TXN_BYTES = 400;
+
+    private static final long PARTITION_BYTES = 80;
+    /** Every ID counts with room for a small transaction, which therefore is no growth. */
+    private static final long PARTITIONS_BYTES_MIN = 1024;
+
     private record Deadline(long atMs, String id) {}
 
     private final TxnLimits limits;
@@ -36,19 +43,12 @@ public final class TxnShard implements Shard<TxnOutcome> {
     private final NavigableSet<Deadline> deadlines =
             new TreeSet<>(Comparator.comparingLong(Deadline::atMs).thenComparing(Deadline::id));
 
-    private final long longCharactersMax;
-    /** The sum of {@link LongNames#weight} over the known IDs. */
-    private long longCharacters;
-
+    private final Allowance allowance;
+    private long bytes;
     private long notBeforeMs;
 
-    public TxnShard(TxnLimits limits) {
-        this(limits, 1);
-    }
-
-    /** @param shards the number of shards that divide the limit on long names among them */
-    public TxnShard(TxnLimits limits, int shards) {
-        this.longCharactersMax = LongNames.charactersPerShard(shards);
+    public TxnShard(TxnLimits limits, Allowance allowance) {
+        this.allowance = allowance;
         this.limits = limits;
     }
 
@@ -66,13 +66,10 @@ public final class TxnShard implements Shard<TxnOutcome> {
     public void replay(TxnRecord record) {
         Txn after = record.value();
         Txn before = known.remove(record.id()); // Replacing the key too keeps one copy of the ID in memory.
-        if (before != null) {
-            longCharacters -= LongNames.weight(record.id());
-        }
         if (after != null) {
             known.put(after.id(), after);
-            longCharacters += LongNames.weight(record.id());
         }
+        bytes += bytesOf(after) - bytesOf(before);
         boolean goesOn = isOngoing(before) && isOngoing(after) && before.startMs() == after.startMs();
         if (goesOn) {
             return; // the clock may have been set since the start
@@ -83,6 +80,22 @@ public final class TxnShard implements Shard<TxnOutcome> {
         if (isOngoing(after)) {
             endsAt(after.startMs() + after.timeoutMs(), record.id());
         }
+    }
+
+    @Override
+    public long bytes() {
+        return bytes;
+    }
+
+    private static long bytesOf(Txn txn) {
+        if (txn == null) {
+            return 0;
+        }
+        long partitions = 0;
+        for (TopicPartition partition : txn.partitions()) {
+            partitions += PARTITION_BYTES + Allowance.text(partition.topic());
+        }
+        return TXN_BYTES + Allowance.id(txn.id()) + Math.max(PARTITIONS_BYTES_MIN, partitions);
     }
 
     private static boolean isOngoing(Txn txn) {
@@ -166,14 +179,13 @@ public final class TxnShard implements Shard<TxnOutcome> {
         }
         Txn txn = known.get(ask.id());
         if (txn == null) {
-            long weight = LongNames.weight(ask.id());
-            if (known.size() >= limits.idsMax() || (weight > 0 && longCharacters + weight > longCharactersMax)) {
-                return refuse(token, Errors.COORDINATOR_NOT_AVAILABLE);
-            }
             if (freshId < 0) {
                 return TxnOutcome.reply(token, TxnAnswer.NEEDS_ID);
             }
             txn = Txn.made(ask.id(), freshId, ask.timeoutMs(), nowMs);
+            if (known.size() >= limits.idsMax() || !allowance.admits(bytesOf(txn), false)) {
+                return refuse(token, Errors.COORDINATOR_NOT_AVAILABLE);
+            }
         }
         if (ask.producerId() >= 0 && !isOurs(txn, ask)) {
             return refuse(token, Errors.PRODUCER_FENCED);
@@ -248,9 +260,13 @@ public final class TxnShard implements Shard<TxnOutcome> {
             return refuse(token, error);
         }
         TxnAnswer ok = TxnAnswer.goOn(txn.producerId(), txn.epoch());
-        return txn.phase() == TxnPhase.ONGOING && txn.partitions().containsAll(partitions)
-                ? TxnOutcome.reply(token, ok)
-                : TxnOutcome.write(txn.with(partitions, version, nowMs), token, ok);
+        if (txn.phase() == TxnPhase.ONGOING && txn.partitions().containsAll(partitions)) {
+            return TxnOutcome.reply(token, ok);
+        }
+        Txn grown = txn.with(partitions, version, nowMs);
+        return allowance.admits(bytesOf(grown) - bytesOf(txn), true)
+                ? TxnOutcome.write(grown, token, ok)
+                : refuse(token, Errors.COORDINATOR_NOT_AVAILABLE);
     }
 
     private static Errors mayWrite(Txn txn, Producer who) {

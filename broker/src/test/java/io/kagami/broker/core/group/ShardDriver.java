@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.shard.Allowance;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -75,7 +76,7 @@ final class ShardDriver {
     final Map<Long, Object> replies = new HashMap<>();
     ConsumerLimits consumerLimits = ConsumerLimits.DEFAULT;
     ClusterState image = ClusterState.EMPTY;
-    int shards = 1;
+    Allowance allowance = Allowance.UNLIMITED;
     GroupShard shard;
     long nowMs = 1_000_000;
     Errors refuseAppends = Errors.NONE;
@@ -99,7 +100,7 @@ final class ShardDriver {
     }
 
     GroupShard replayed() {
-        GroupShard fresh = new GroupShard(limits, consumerLimits, image, shards);
+        GroupShard fresh = new GroupShard(limits, consumerLimits, image, (bytes, existing) -> allowance.grants(bytes, existing));
         for (int offset = 0; offset < log.size(); offset++) {
             log.get(offset).into(fresh, offset);
         }

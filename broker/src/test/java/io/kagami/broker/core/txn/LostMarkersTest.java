@@ -2,6 +2,7 @@ package io.kagami.broker.core.txn;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.core.shard.Allowance;
 import io.kagami.broker.core.txn.LostMarkers.End;
 import io.kagami.broker.core.txn.LostMarkers.Open;
 import io.kagami.broker.core.txn.LostMarkers.Verdict;
@@ -24,7 +25,7 @@ class LostMarkersTest {
     private static final long ID = 7;
     private static final long NOW_MS = 5_000;
 
-    private final TxnShard writer = new TxnShard(TxnLimits.DEFAULT);
+    private final TxnShard writer = new TxnShard(TxnLimits.DEFAULT, Allowance.UNLIMITED);
     private final List<TxnRecord> log = new ArrayList<>();
 
     @BeforeEach
@@ -67,7 +68,7 @@ class LostMarkersTest {
 
     private Verdict verdict(Open... open) {
         LostMarkers lost = new LostMarkers(List.of(open));
-        TxnShard loaded = new TxnShard(TxnLimits.DEFAULT);
+        TxnShard loaded = new TxnShard(TxnLimits.DEFAULT, Allowance.UNLIMITED);
         for (TxnRecord each : log) {
             loaded.replay(each);
             lost.replay(each);

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.broker.core.txn.TxnShard.Init;
 import io.kagami.broker.core.txn.TxnShard.Producer;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
@@ -15,7 +17,8 @@ class TxnShardTest {
     private static final short BUMPS = 2;
     private static final int TIMEOUT_MS = 60_000;
 
-    private final TxnShard shard = new TxnShard(TxnLimits.DEFAULT);
+    private boolean room = true;
+    private final TxnShard shard = new TxnShard(TxnLimits.DEFAULT, (bytes, existing) -> room);
     private long nowMs = 1_000_000;
     private long nextId = 7;
 
@@ -195,32 +198,31 @@ class TxnShardTest {
         assertThat(shard.get("id")).isNull();
     }
 
-    private Errors init(TxnShard on, String id) {
-        TxnOutcome outcome = on.onInit(1, new Init(id, TIMEOUT_MS, -1, (short) -1), nextId++, nowMs);
-        on.onWritten(outcome, 0);
-        return ((TxnAnswer) outcome.replies().get(0).body()).error();
-    }
-
-    private static String longId(int number) {
-        return "%03d".formatted(number) + "x".repeat(Short.MAX_VALUE - 3);
-    }
-
     @Test
-    void onlyNewLongIdsAreRefusedAtTheLimitAndIdsAboveItStillLoad() {
-        TxnShard oneOfFifty = new TxnShard(TxnLimits.DEFAULT, 50);
-        for (int number = 0; number < 20; number++) {
-            assertThat(init(oneOfFifty, longId(number))).isEqualTo(Errors.NONE);
-            assertThat(init(oneOfFifty, longId(number))).isEqualTo(Errors.NONE);
-        }
-        assertThat(init(oneOfFifty, longId(20))).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
-        oneOfFifty.replay(new TxnRecord(longId(0), null));
-        assertThat(init(oneOfFifty, longId(20))).isEqualTo(Errors.NONE);
+    void withoutRoomOnlyNewIdsAndLargeTransactionsAreRefused() {
+        TxnAnswer who = init(-1, -1);
+        long idle = shard.bytes();
+        room = false;
+        Init other = new Init("other", TIMEOUT_MS, -1, (short) -1);
+        assertThat(apply(shard.onInit(1, other, 99, nowMs)).error()).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
+        assertThat(add(who, OLDER).ok()).isTrue();
+        Set<TopicPartition> many = IntStream.range(0, 100).mapToObj(number -> new TopicPartition("t", number)).collect(Collectors.toSet());
+        assertThat(apply(shard.onAdd(1, producer(who), many, OLDER, nowMs)).error()).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
+        assertThat(shard.get("id").partitions()).containsExactly(HERE);
+        room = true;
+        assertThat(apply(shard.onAdd(1, producer(who), many, OLDER, nowMs)).ok()).isTrue();
+        assertThat(shard.bytes()).isGreaterThan(idle);
 
-        TxnShard smaller = new TxnShard(TxnLimits.DEFAULT, 100);
-        oneOfFifty.all().forEach(txn -> smaller.replay(TxnRecord.of(txn)));
-        assertThat(smaller.all()).hasSize(20);
-        assertThat(init(smaller, longId(21))).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
-        assertThat(init(smaller, longId(20))).isEqualTo(Errors.NONE);
-        assertThat(init(smaller, "x".repeat(512))).isEqualTo(Errors.NONE);
+        TxnShard loaded = new TxnShard(TxnLimits.DEFAULT, (bytes, existing) -> false);
+        shard.all().forEach(txn -> loaded.replay(TxnRecord.of(txn)));
+        assertThat(loaded.bytes()).isEqualTo(shard.bytes());
+
+        room = false;
+        assertThat(end(who, true, OLDER).ok()).isTrue();
+        markersWritten();
+        assertThat(init(-1, -1).ok()).isTrue();
+        assertThat(shard.bytes()).isEqualTo(idle);
+        apply(shard.onExpiry(10, nowMs + TxnLimits.DEFAULT.expirationMs()));
+        assertThat(shard.bytes()).isZero();
     }
 }
