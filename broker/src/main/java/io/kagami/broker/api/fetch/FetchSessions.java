@@ -26,12 +26,18 @@ import org.apache.kafka.common.protocol.Errors;
 final class FetchSessions {
     static final int PARTITIONS_MAX = 500_000;
     static final long EVICT_MS = 120_000;
+    private static final int NAME_CHARACTERS_PER_PARTITION = 64;
     private static final int INITIAL_EPOCH = 0;
     private static final int FINAL_EPOCH = -1;
     private static final short TOPIC_IDS_FROM = 13;
 
     /** Names a partition as the client does: by name below version 13, by id from there on. */
-    record Named(String topic, Uuid topicId, int partition) {}
+    record Named(String topic, Uuid topicId, int partition) {
+        /** What it counts towards {@link #PARTITIONS_MAX}. The topic need not exist, so its name can have any length. */
+        int weight() {
+            return topic == null ? 1 : 1 + topic.length() / NAME_CHARACTERS_PER_PARTITION;
+        }
+    }
 
     /** What a client wants of one partition. Only a follower gives its log start offset. */
     record Wanted(
@@ -70,7 +76,7 @@ final class FetchSessions {
     private final InstantSource clock;
     private final Random random;
     private final Map<Integer, FetchSession> sessions = new HashMap<>();
-    private int partitionsHeld;
+    private long partitionsHeld;
 
     FetchSessions(int slots, InstantSource clock, Random random) {
         this.slots = slots;
@@ -136,21 +142,23 @@ final class FetchSessions {
     }
 
     private void update(FetchSession session, Map<Named, Wanted> named, FetchRequestData request, boolean byId) {
-        int before = session.partitions.size();
         named.forEach((key, wanted) -> {
             Cached cached = session.partitions.get(key);
             if (cached == null) {
                 session.partitions.put(key, new Cached(wanted));
+                partitionsHeld += key.weight();
             } else {
                 cached.wanted = wanted;
             }
         });
         for (FetchRequestData.ForgottenTopic topic : request.forgottenTopicsData()) {
             for (int partition : topic.partitions()) {
-                session.partitions.remove(key(topic.topic(), topic.topicId(), partition, byId));
+                Named key = key(topic.topic(), topic.topicId(), partition, byId);
+                if (session.partitions.remove(key) != null) {
+                    partitionsHeld -= key.weight();
+                }
             }
         }
-        partitionsHeld += session.partitions.size() - before;
     }
 
     private static Map<Named, Wanted> named(FetchRequestData request, boolean byId) {
@@ -184,14 +192,16 @@ final class FetchSessions {
 
     private void remove(FetchSession session) {
         if (session != null && sessions.remove(session.id) != null) {
-            partitionsHeld -= session.partitions.size();
+            partitionsHeld -= session.partitions.keySet().stream()
+                    .mapToLong(Named::weight)
+                    .sum();
         }
     }
 
     /** A session for a client that asked for one, or null when there is no room. */
-    private FetchSession create(int size, boolean byId, Session connection) {
+    private FetchSession create(int size, long weight, boolean byId, Session connection) {
         long now = clock.millis();
-        while (sessions.size() >= slots || partitionsHeld + size > PARTITIONS_MAX) {
+        while (sessions.size() >= slots || partitionsHeld + weight > PARTITIONS_MAX) {
             FetchSession victim = victim(size, now);
             if (victim == null) {
                 return null;
@@ -228,7 +238,10 @@ final class FetchSessions {
 
     /** Makes the answer of a full request; opens a session when asked and possible. */
     private synchronized int store(Turn turn, Map<Wanted, PartitionData> data) {
-        FetchSession session = create(data.size(), turn.byId, turn.connection);
+        long weight = data.keySet().stream()
+                .mapToLong(wanted -> wanted.key().weight())
+                .sum();
+        FetchSession session = create(data.size(), weight, turn.byId, turn.connection);
         if (session == null) {
             return 0;
         }
@@ -237,7 +250,7 @@ final class FetchSessions {
             remember(cached, answer);
             session.partitions.put(wanted.key(), cached);
         });
-        partitionsHeld += session.partitions.size();
+        partitionsHeld += weight;
         return session.id;
     }
 

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -66,6 +67,18 @@ class FetchSessionsTest {
         return response.responses().stream()
                 .mapToInt(each -> each.partitions().size())
                 .sum();
+    }
+
+    @Test
+    void longTopicNamesCountTowardsThePartitionsThatSessionsHold() {
+        FetchTopic[] topics = IntStream.range(0, 1_000)
+                .mapToObj(number -> topic(number + "x".repeat(32_000), 0))
+                .toArray(FetchTopic[]::new);
+        assertThat(open(topics)).isZero();
+        int id = open(topic("a", 0));
+        assertThat(sessions.open(request(id, 1, topics), BY_NAME, connection).error())
+                .isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND);
+        assertThat(open(topics[0])).isPositive();
     }
 
     @Test
