@@ -151,7 +151,11 @@ public record BrokerConfig(
     /** Limits of transactions. */
     public record Transactions(int statePartitions, int timeoutMaxMs, long idExpirationMs) {}
 
-    /** Limits of consumer groups. */
+    /**
+     * Limits of consumer groups.
+     *
+     * @param stateBytesMax shared with transactional IDs; 0 derives it from the heap
+     */
     public record Groups(
             int offsetsPartitions,
             int sessionTimeoutMinMs,
@@ -161,7 +165,31 @@ public record BrokerConfig(
             int offsetMetadataBytesMax,
             long offsetsRetentionMs,
             long offsetsRetentionEveryMs,
-            ConsumerLimits consumers) {}
+            ConsumerLimits consumers,
+            long stateBytesMax) {
+        public Groups(
+                int offsetsPartitions,
+                int sessionTimeoutMinMs,
+                int sessionTimeoutMaxMs,
+                int membersMax,
+                int initialRebalanceDelayMs,
+                int offsetMetadataBytesMax,
+                long offsetsRetentionMs,
+                long offsetsRetentionEveryMs,
+                ConsumerLimits consumers) {
+            this(
+                    offsetsPartitions,
+                    sessionTimeoutMinMs,
+                    sessionTimeoutMaxMs,
+                    membersMax,
+                    initialRebalanceDelayMs,
+                    offsetMetadataBytesMax,
+                    offsetsRetentionMs,
+                    offsetsRetentionEveryMs,
+                    consumers,
+                    0);
+        }
+    }
 
     /**
      * Retention and compaction; memory is that of one thread.

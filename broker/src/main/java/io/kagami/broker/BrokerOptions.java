@@ -96,6 +96,7 @@ final class BrokerOptions {
                 wanted.offsetsRetentionMs());
         return GroupOptions.defaults(addresses::advertised)
                 .with(limits, wanted.offsetsPartitions(), wanted.offsetsRetentionEveryMs())
+                .withStateBytesMax(wanted.stateBytesMax())
                 .withReplicationFactor(config.cluster().offsetsReplicationFactor())
                 .with(() -> live.now().groups().consumers());
     }

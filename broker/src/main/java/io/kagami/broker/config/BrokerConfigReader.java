@@ -236,7 +236,8 @@ public final class BrokerConfigReader {
                 integer(BrokerKey.OFFSET_METADATA),
                 TimeUnit.MINUTES.toMillis(integer(BrokerKey.OFFSETS_RETENTION)),
                 longNumber(BrokerKey.OFFSETS_RETENTION_CHECK),
-                consumers());
+                consumers(),
+                longNumber(BrokerKey.COORDINATOR_STATE));
     }
 
     private ConsumerLimits consumers() {

@@ -501,6 +501,12 @@ enum BrokerKey {
             longs(1),
             Update.READ_ONLY,
             "Interval between checks for expired offsets."),
+    COORDINATOR_STATE(
+            "coordinator.state.max.bytes",
+            "0",
+            longs(0),
+            Update.READ_ONLY,
+            "Estimated heap that the groups, committed offsets and transactional IDs of a node may take before new ones are refused. 0 means a quarter of the maximum heap."),
     FETCH_SESSIONS(
             "max.incremental.fetch.session.cache.slots",
             "1000",

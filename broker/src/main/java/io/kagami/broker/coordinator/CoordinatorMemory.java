@@ -49,8 +49,9 @@ public final class CoordinatorMemory {
             LOG.atWarn()
                     .addKeyValue("usedBytes", before)
                     .addKeyValue("limitBytes", limit)
-                    .log("Groups, offsets and transactional IDs have reached their memory limit, so requests that add more are refused. "
-                            + "Delete unused groups, or raise the heap or coordinator.state.max.bytes");
+                    .log(
+                            "Groups, offsets and transactional IDs have reached their memory limit, so requests that add more are refused. "
+                                    + "Delete unused groups, or raise the heap or coordinator.state.max.bytes");
         }
         return false;
     }

@@ -13,5 +13,4 @@ public record CoordinatorTopic(int partitions, int replicationFactor, Map<String
     public CoordinatorTopic {
         configs = Map.copyOf(configs);
     }
-
 }

@@ -47,15 +47,7 @@ public final class GroupCoordinator implements AutoCloseable {
                 OffsetsTopic.NAME,
                 topic.asMade(),
                 (partition, tenure) -> new ShardHost(
-                        partition,
-                        tenure,
-                        memory,
-                        limits,
-                        consumerLimits,
-                        cluster,
-                        partitions,
-                        clocks,
-                        timers));
+                        partition, tenure, memory, limits, consumerLimits, cluster, partitions, clocks, timers));
     }
 
     /**
@@ -71,7 +63,8 @@ public final class GroupCoordinator implements AutoCloseable {
             Supplier<ConsumerLimits> consumerLimits,
             long expiryMs,
             Clocks clocks) {
-        GroupCoordinator coordinator = new GroupCoordinator(cluster, partitions, topic, limits, memory, consumerLimits, clocks);
+        GroupCoordinator coordinator =
+                new GroupCoordinator(cluster, partitions, topic, limits, memory, consumerLimits, clocks);
         coordinator.timers.every(LOOK_FOR_PARTITIONS_MS, coordinator.shards::openAll);
         coordinator.timers.every(
                 expiryMs, () -> coordinator.shards.open().forEach(host -> host.expire(coordinator.retention)));

@@ -88,7 +88,8 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     /** Why the log could not be read, null when it could; read by any thread. */
     private volatile String trouble;
 
-    ShardRuntime(Partition partition, int tenure, CoordinatorMemory memory, Clocks clocks, CoordinatorTimerLoop timers) {
+    ShardRuntime(
+            Partition partition, int tenure, CoordinatorMemory memory, Clocks clocks, CoordinatorTimerLoop timers) {
         this.share = memory.newShare();
         this.partition = partition;
         this.tenure = tenure;

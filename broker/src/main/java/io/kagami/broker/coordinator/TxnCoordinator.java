@@ -51,15 +51,8 @@ public final class TxnCoordinator implements AutoCloseable {
                 partitions,
                 TxnTopic.NAME,
                 topic.asMade(),
-                (partition, tenure) -> new TxnHost(
-                        partition,
-                        tenure,
-                        groups.memory(),
-                        limits,
-                        markers,
-                        found,
-                        clocks,
-                        timers));
+                (partition, tenure) ->
+                        new TxnHost(partition, tenure, groups.memory(), limits, markers, found, clocks, timers));
         this.verifier = new TxnVerifier(cluster, currentImage, partitions, shards, guards, peers);
     }
 

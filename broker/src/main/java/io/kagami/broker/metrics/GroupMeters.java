@@ -45,6 +45,10 @@ final class GroupMeters {
         Map<ShardHost, ShardGroups> read =
                 shards.run(hosts, host -> host.read(ShardGroups.class, shard -> groups(shard, topics)));
         samples.add("kagami_group_coordinator_unavailable_partitions", hosts.size() - read.size());
+        samples.add(
+                "kagami_coordinator_state_bytes", (double) coordinator.memory().used());
+        samples.add("kagami_coordinator_state_limit_bytes", (double)
+                coordinator.memory().limit());
         List<Group> groups =
                 read.values().stream().flatMap(shard -> shard.groups().stream()).toList();
         Map<HighWatermarks.Key, Long> ends = highWatermarks(image, groups);

@@ -131,16 +131,16 @@ final class ClassicGroup {
 
     void addPending(String memberId) {
         if (pendingIds.add(memberId)) {
- pendingBytes += Footprint.pending(memberId);
-}
+            pendingBytes += Footprint.pending(memberId);
+        }
     }
 
     boolean removePending(String memberId) {
         boolean removed = pendingIds.remove(memberId);
- if (removed) {
- pendingBytes -= Footprint.pending(memberId);
-}
- return removed;
+        if (removed) {
+            pendingBytes -= Footprint.pending(memberId);
+        }
+        return removed;
     }
 
     Set<String> unsynced() {
@@ -349,7 +349,7 @@ final class ClassicGroup {
         if (value == null) {
             gone.addAll(pendingIds);
             pendingIds.clear();
- pendingBytes = 0;
+            pendingBytes = 0;
             protocolType = "";
             protocol = null;
             leader = null;

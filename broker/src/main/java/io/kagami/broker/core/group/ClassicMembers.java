@@ -215,8 +215,8 @@ final class ClassicMembers {
         GroupDraft draft = new GroupDraft(group);
         rules.assign(draft, out.nowMs); // maybe nobody else is left who would cause it
         if (!groups.hasRoom(draft, true)) {
- draft = new GroupDraft(group);
- } else if (!draft.records().isEmpty()) {
+            draft = new GroupDraft(group);
+        } else if (!draft.records().isEmpty()) {
             groups.commit(draft, out, "a new assignment is due");
         }
         Holding holding = seat.holding();

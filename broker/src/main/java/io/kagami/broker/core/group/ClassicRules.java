@@ -136,7 +136,8 @@ final class ClassicRules {
         if (!memberId.isEmpty() && !group.isPending(memberId)) {
             Member known = group.member(memberId);
             return known == null
-                    || allowance.admits(Footprint.protocols(ask.protocols()) - Footprint.protocols(known.protocols), true);
+                    || allowance.admits(
+                            Footprint.protocols(ask.protocols()) - Footprint.protocols(known.protocols), true);
         }
         Member next = member(memberId.isEmpty() ? newMemberId(join) : memberId, join, ask);
         Member old = next.isStatic() ? group.staticMember(next.instanceId()) : null;

@@ -123,7 +123,8 @@ final class ConsumerGroup {
     private void seat(String memberId, Membership profile) {
         Seat before = members.remove(memberId);
         if (before != null) {
-            bytes -= Footprint.profile(memberId, before.profile()) + (profile == null ? Footprint.holding(before.holding()) : 0);
+            bytes -= Footprint.profile(memberId, before.profile())
+                    + (profile == null ? Footprint.holding(before.holding()) : 0);
         }
         if (before != null && before.profile().instanceId() != null) {
             staticIds.remove(before.profile().instanceId(), memberId);

@@ -183,7 +183,10 @@ final class ConsumerGroups {
             return migration.toConsumer(other);
         }
         if (other == null && groups.size() >= groupsMax) {
-            throw new GroupRefusal(Errors.COORDINATOR_NOT_AVAILABLE, "This partition of the coordinator has " + groupsMax + " consumer groups, which is its limit. Delete unused groups.");
+            throw new GroupRefusal(
+                    Errors.COORDINATOR_NOT_AVAILABLE,
+                    "This partition of the coordinator has " + groupsMax
+                            + " consumer groups, which is its limit. Delete unused groups.");
         }
         GroupDraft draft = new GroupDraft(new ConsumerGroup(LongNames.share(groupId)));
         if (other != null) {
@@ -213,7 +216,9 @@ final class ConsumerGroups {
         String groupId = draft.group().groupId();
         ConsumerGroup real = groups.get(groupId);
         ClassicGroup former = draft.former();
-        long before = real != null ? real.bytes() : former != null ? former.bytes() - former.offsets().bytes() : 0;
+        long before = real != null
+                ? real.bytes()
+                : former != null ? former.bytes() - former.offsets().bytes() : 0;
         if (allowance.admits(draft.group().bytes() - before, knownMember)) {
             return true;
         }

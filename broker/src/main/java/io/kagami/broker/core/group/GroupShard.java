@@ -62,8 +62,8 @@ public final class GroupShard implements Shard<Outcome> {
         this.rebalance = new Rebalance(limits, deadlines);
         this.classic = new ClassicRules(limits, groups, allowance, deadlines, rebalance);
         this.rules = new ConsumerRules(consumerLimits, image);
-        this.consumers =
-                new ConsumerGroups(limits.groupsMax(), groups, allowance, deadlines, rules, new Migration(rules, limits));
+        this.consumers = new ConsumerGroups(
+                limits.groupsMax(), groups, allowance, deadlines, rules, new Migration(rules, limits));
         this.members = new ClassicMembers(consumers, rules, deadlines);
         this.offsets = new OffsetRules(limits, groups, allowance, consumers, open, rebalance);
     }

@@ -105,7 +105,8 @@ final class OffsetRules {
         return found;
     }
 
-    private Outcome store(long token, OffsetCommitRequestData request, Errors error, Outcome.Producer producer, Outcome.Builder out) {
+    private Outcome store(
+            long token, OffsetCommitRequestData request, Errors error, Outcome.Producer producer, Outcome.Builder out) {
         OffsetCommitResponseData reply = new OffsetCommitResponseData();
         Errors refusal = error == Errors.NONE && !RecordSizes.fitsInOneBatch(request)
                 ? Errors.INVALID_COMMIT_OFFSET_SIZE

@@ -71,6 +71,10 @@ final class GroupWorld implements AutoCloseable {
     volatile CompletableFuture<Void> appendGate = CompletableFuture.completedFuture(null);
 
     GroupWorld(Path directory, int initialDelayMs) {
+        this(directory, initialDelayMs, 0);
+    }
+
+    GroupWorld(Path directory, int initialDelayMs, long stateBytesMax) {
         cluster = RaftCluster.start(directory.resolve("meta"), 1, null, InstantSource.system(), failure -> {
             throw new AssertionError(failure);
         });
@@ -91,7 +95,8 @@ final class GroupWorld implements AutoCloseable {
                 cluster,
                 table,
                 GroupOptions.defaults(listener -> new HostPort("broker." + listener, 9092))
-                        .with(limits, OFFSETS_PARTITIONS, 600_000),
+                        .with(limits, OFFSETS_PARTITIONS, 600_000)
+                        .withStateBytesMax(stateBytesMax),
                 InstantSource.system());
     }
 

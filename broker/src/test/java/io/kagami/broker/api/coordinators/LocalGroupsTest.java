@@ -74,6 +74,15 @@ class LocalGroupsTest {
         }
     }
 
+    @Test
+    void aCommitAboveTheMemoryLimitFails() throws Exception {
+        try (GroupWorld world = new GroupWorld(directory, 0, 1)) {
+            assertThatThrownBy(() -> get(world.local().commit("g", Map.of(T0, to(-1, new Committed(5, -1, ""))))))
+                    .isInstanceOf(Refused.class);
+            assertThat(get(world.local().standing("g", List.of(T0)))).isEqualTo(Standing.NONE);
+        }
+    }
+
     private static Change to(long from, Committed to) {
         return new Change(from, to);
     }

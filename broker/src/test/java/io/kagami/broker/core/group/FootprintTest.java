@@ -42,7 +42,12 @@ class FootprintTest {
 
     private static OffsetCommitRequestData commit(String group, int partition, int metadata) {
         OffsetCommitRequestData request = ShardDriver.commit(group, "", -1, 5);
-        request.topics().get(0).partitions().get(0).setPartitionIndex(partition).setCommittedMetadata("m".repeat(metadata));
+        request.topics()
+                .get(0)
+                .partitions()
+                .get(0)
+                .setPartitionIndex(partition)
+                .setCommittedMetadata("m".repeat(metadata));
         return request;
     }
 
@@ -72,7 +77,8 @@ class FootprintTest {
 
     private static JoinGroupRequestData join(String group, String memberId, int userBytes) {
         JoinGroupRequestData request = ShardDriver.join(group, memberId);
-        var subscription = new ConsumerProtocolSubscription().setTopics(List.of("t")).setUserData(ByteBuffer.allocate(userBytes));
+        var subscription =
+                new ConsumerProtocolSubscription().setTopics(List.of("t")).setUserData(ByteBuffer.allocate(userBytes));
         request.protocols().iterator().next().setMetadata(MessageUtil.toVersionPrefixedBytes((short) 3, subscription));
         return request;
     }
@@ -82,7 +88,8 @@ class FootprintTest {
                 .setGroupId(group)
                 .setMemberId(memberId)
                 .setGenerationId(generation)
-                .setAssignments(List.of(new SyncGroupRequestAssignment().setMemberId(memberId).setAssignment(new byte[bytes])));
+                .setAssignments(List.of(
+                        new SyncGroupRequestAssignment().setMemberId(memberId).setAssignment(new byte[bytes])));
         return driver.send((shard, token, now) -> shard.onSync(token, request, now));
     }
 
@@ -93,11 +100,12 @@ class FootprintTest {
         fill();
         driver.restart();
         int records = driver.log.size();
-        assertThat(List.of(commit("new", 0, 0), commit("g", 2, 0), commit("g", 0, 4000))).allSatisfy(request -> {
-            assertThat(driver.askCommit(request, 9)).isEqualTo(NO_ROOM);
-            assertThat(sync(request)).containsExactly(NO_ROOM);
-            assertThat(inTransaction(1, request)).containsExactly(NO_ROOM);
-        });
+        assertThat(List.of(commit("new", 0, 0), commit("g", 2, 0), commit("g", 0, 4000)))
+                .allSatisfy(request -> {
+                    assertThat(driver.askCommit(request, 9)).isEqualTo(NO_ROOM);
+                    assertThat(sync(request)).containsExactly(NO_ROOM);
+                    assertThat(inTransaction(1, request)).containsExactly(NO_ROOM);
+                });
         assertThat(driver.log).hasSize(records);
 
         OffsetCommitRequestData both = commit("g", 0, 20);
@@ -116,13 +124,16 @@ class FootprintTest {
         fill();
         driver.restart();
         assertThat(List.of(join("new", "", 0), join("g", "", 0), join("g", id, 100_000)))
-                .allSatisfy(request -> assertThat(driver.askJoin(request, 9).errorCode()).isEqualTo(NO_ROOM.code()));
+                .allSatisfy(request ->
+                        assertThat(driver.askJoin(request, 9).errorCode()).isEqualTo(NO_ROOM.code()));
         assertThat(driver.shard.groupIds()).containsExactly("g");
         JoinGroupResponseData joined = driver.askJoin(ShardDriver.join("g", id, "range", "sticky"), 9);
         assertThat(joined.errorCode()).isZero();
-        assertThat(driver.answer(SyncGroupResponseData.class, assign("g", id, joined.generationId(), 100_000)).errorCode())
+        assertThat(driver.answer(SyncGroupResponseData.class, assign("g", id, joined.generationId(), 100_000))
+                        .errorCode())
                 .isEqualTo(NO_ROOM.code());
-        assertThat(driver.askSync("g", id, joined.generationId(), id).errorCode()).isZero();
+        assertThat(driver.askSync("g", id, joined.generationId(), id).errorCode())
+                .isZero();
         assertThat(driver.heartbeat("g", id, joined.generationId())).isEqualTo(Errors.NONE);
         assertThat(driver.leave("g", id, null).members().get(0).errorCode()).isZero();
     }
@@ -137,18 +148,23 @@ class FootprintTest {
                         joining("g", "other"),
                         joining("g", "m", "t", "u"),
                         joining("g", "m", "t").setSubscribedTopicRegex("x.*")))
-                .allSatisfy(request -> assertThat(driver.beat(request).errorCode()).isEqualTo(NO_ROOM.code()));
+                .allSatisfy(
+                        request -> assertThat(driver.beat(request).errorCode()).isEqualTo(NO_ROOM.code()));
         assertThat(driver.askJoin(join("g", "", 0), 3).errorCode()).isEqualTo(NO_ROOM.code());
 
         driver.createTopic("t", 100);
         driver.advance(5_000);
-        var beat = new ConsumerGroupHeartbeatRequestData().setGroupId("g").setMemberId("m").setMemberEpoch(epoch);
+        var beat = new ConsumerGroupHeartbeatRequestData()
+                .setGroupId("g")
+                .setMemberId("m")
+                .setMemberEpoch(epoch);
         ConsumerGroupHeartbeatResponseData kept = driver.beat(beat);
         assertThat(kept.errorCode()).isZero();
         assertThat(kept.memberEpoch()).isEqualTo(epoch);
         assertThat(driver.shard.bytes()).isEqualTo(before);
         driver.allowance = (bytes, existing) -> existing;
-        assertThat(driver.beat(beat).assignment().topicPartitions().get(0).partitions()).hasSize(100);
+        assertThat(driver.beat(beat).assignment().topicPartitions().get(0).partitions())
+                .hasSize(100);
     }
 
     @Test
@@ -165,7 +181,10 @@ class FootprintTest {
         for (int group = 0; group < 10_000; group++) {
             for (int topic = 0; topic < 10; topic++) {
                 driver.shard.replay(new GroupRecord.Offset(
-                        "payments-reconciliation-" + group, "orders.europe.events." + topic, 0, new GroupRecord.Commit(1, 0, "", 0, -1)));
+                        "payments-reconciliation-" + group,
+                        "orders.europe.events." + topic,
+                        0,
+                        new GroupRecord.Commit(1, 0, "", 0, -1)));
             }
         }
         IntStream.range(0, 2_000).forEach(member -> driver.sendJoin(join("large", "", 500), 3));
@@ -191,16 +210,22 @@ class FootprintTest {
             boolean wasClassic = driver.shard.consumerGroup(group) == null;
             boolean hadMembers = driver.shard.membersOf(group) > 0;
             step(random, group);
-            if (hadMembers && driver.shard.membersOf(group) > 0 && wasClassic != (driver.shard.consumerGroup(group) == null)) {
+            if (hadMembers
+                    && driver.shard.membersOf(group) > 0
+                    && wasClassic != (driver.shard.consumerGroup(group) == null)) {
                 conversions.add(wasClassic ? "to consumer" : "to classic");
             }
-            assertThat(driver.shard.groupBytes()).as("seed %d, step %d", seed, step).isEqualTo(recount());
+            assertThat(driver.shard.groupBytes())
+                    .as("seed %d, step %d", seed, step)
+                    .isEqualTo(recount());
         }
         driver.refuseAppends = Errors.NONE;
         driver.endTransaction(0, true);
         driver.endTransaction(1, false);
         driver.advance(DAY_MS);
-        assertThat(driver.shard.bytes()).as("seed %d without transactions", seed).isEqualTo(recount());
+        assertThat(driver.shard.bytes())
+                .as("seed %d without transactions", seed)
+                .isEqualTo(recount());
     }
 
     private void step(Random random, String group) {
@@ -218,28 +243,39 @@ class FootprintTest {
         Seat seat = modern == null ? null : modern.member(id);
         OffsetCommitRequestData commit = commit(group, random.nextInt(3), random.nextInt(100));
         switch (random.nextInt(20)) {
-            case 0, 1, 2 -> driver.sendJoin(join(group, random.nextBoolean() ? "" : id, random.nextInt(4000)).setGroupInstanceId(instance), random.nextInt(10));
+            case 0, 1, 2 ->
+                driver.sendJoin(
+                        join(group, random.nextBoolean() ? "" : id, random.nextInt(4000))
+                                .setGroupInstanceId(instance),
+                        random.nextInt(10));
             case 3, 4 -> assign(group, id, classic == null ? 0 : classic.generation(), random.nextInt(2) * 900);
             case 5 -> driver.beat(joining(group, "m" + random.nextInt(2), "t").setInstanceId(instance));
-            case 6, 7 -> driver.beat(joining(group, id, random.nextBoolean() ? "t" : "other")
-                    .setInstanceId(instance)
-                    .setSubscribedTopicRegex(random.nextBoolean() ? "t.*" : "")
-                    .setMemberEpoch(seat == null || random.nextInt(3) == 0 ? -1 - random.nextInt(2) : seat.holding().epoch()));
+            case 6, 7 ->
+                driver.beat(joining(group, id, random.nextBoolean() ? "t" : "other")
+                        .setInstanceId(instance)
+                        .setSubscribedTopicRegex(random.nextBoolean() ? "t.*" : "")
+                        .setMemberEpoch(
+                                seat == null || random.nextInt(3) == 0
+                                        ? -1 - random.nextInt(2)
+                                        : seat.holding().epoch()));
             case 8 -> driver.leave(group, id, instance);
             case 9 -> sync(commit);
             case 10 -> inTransaction(random.nextInt(2), commit);
             case 11 -> driver.endTransaction(random.nextInt(2), random.nextBoolean());
             case 12 -> driver.send((shard, token, now) -> shard.onDeleteGroup(token, group, now));
-            case 13 -> driver.carryOut(random.nextBoolean()
-                    ? driver.shard.onExpiry(group, driver.nowMs + 8 * DAY_MS)
-                    : driver.shard.onTopicsDeleted(Set.of("t"), driver.nowMs));
+            case 13 ->
+                driver.carryOut(
+                        random.nextBoolean()
+                                ? driver.shard.onExpiry(group, driver.nowMs + 8 * DAY_MS)
+                                : driver.shard.onTopicsDeleted(Set.of("t"), driver.nowMs));
             case 14 -> driver.restart();
             case 15 -> driver.refuseAppends = random.nextInt(6) == 0 ? Errors.KAFKA_STORAGE_ERROR : Errors.NONE;
             case 16 -> {
                 boolean room = random.nextInt(6) != 0;
                 driver.allowance = (bytes, existing) -> room;
             }
-            case 17 -> driver.heartbeat(group, id, seat == null ? 0 : seat.holding().epoch());
+            case 17 ->
+                driver.heartbeat(group, id, seat == null ? 0 : seat.holding().epoch());
             default -> driver.advance(random.nextInt(random.nextInt(8) == 0 ? 70_000 : 4_000));
         }
     }
@@ -252,18 +288,26 @@ class FootprintTest {
             if (classic != null) {
                 bytes += Footprint.group(id) + 2L * classic.protocolType().length();
                 bytes += classic.members().stream().mapToLong(Footprint::member).sum();
-                bytes += classic.pendingIds().stream().mapToLong(Footprint::pending).sum();
+                bytes += classic.pendingIds().stream()
+                        .mapToLong(Footprint::pending)
+                        .sum();
                 for (var topic : classic.offsets().all().entrySet()) {
-                    bytes += Footprint.topic(topic.getKey()) + topic.getValue().values().stream().mapToLong(Footprint::offset).sum();
+                    bytes += Footprint.topic(topic.getKey())
+                            + topic.getValue().values().stream()
+                                    .mapToLong(Footprint::offset)
+                                    .sum();
                 }
             }
             ConsumerGroup modern = driver.shard.consumerGroup(id);
             if (modern != null) {
                 bytes += Footprint.group(id);
                 for (Seat seat : modern.members()) {
-                    bytes += Footprint.profile(seat.memberId(), seat.profile()) + Footprint.holding(seat.holding()) + Footprint.target(modern.target(seat.memberId()));
+                    bytes += Footprint.profile(seat.memberId(), seat.profile())
+                            + Footprint.holding(seat.holding())
+                            + Footprint.target(modern.target(seat.memberId()));
                 }
-                for (Map.Entry<String, ConsumerGroupRecord.Matches> regex : modern.regexes().entrySet()) {
+                for (Map.Entry<String, ConsumerGroupRecord.Matches> regex :
+                        modern.regexes().entrySet()) {
                     bytes += Footprint.regex(regex.getKey(), regex.getValue());
                 }
             }

@@ -100,7 +100,8 @@ final class ShardDriver {
     }
 
     GroupShard replayed() {
-        GroupShard fresh = new GroupShard(limits, consumerLimits, image, (bytes, existing) -> allowance.grants(bytes, existing));
+        GroupShard fresh =
+                new GroupShard(limits, consumerLimits, image, (bytes, existing) -> allowance.grants(bytes, existing));
         for (int offset = 0; offset < log.size(); offset++) {
             log.get(offset).into(fresh, offset);
         }

@@ -206,11 +206,15 @@ class TxnShardTest {
         Init other = new Init("other", TIMEOUT_MS, -1, (short) -1);
         assertThat(apply(shard.onInit(1, other, 99, nowMs)).error()).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
         assertThat(add(who, OLDER).ok()).isTrue();
-        Set<TopicPartition> many = IntStream.range(0, 100).mapToObj(number -> new TopicPartition("t", number)).collect(Collectors.toSet());
-        assertThat(apply(shard.onAdd(1, producer(who), many, OLDER, nowMs)).error()).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
+        Set<TopicPartition> many = IntStream.range(0, 100)
+                .mapToObj(number -> new TopicPartition("t", number))
+                .collect(Collectors.toSet());
+        assertThat(apply(shard.onAdd(1, producer(who), many, OLDER, nowMs)).error())
+                .isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
         assertThat(shard.get("id").partitions()).containsExactly(HERE);
         room = true;
-        assertThat(apply(shard.onAdd(1, producer(who), many, OLDER, nowMs)).ok()).isTrue();
+        assertThat(apply(shard.onAdd(1, producer(who), many, OLDER, nowMs)).ok())
+                .isTrue();
         assertThat(shard.bytes()).isGreaterThan(idle);
 
         TxnShard loaded = new TxnShard(TxnLimits.DEFAULT, (bytes, existing) -> false);
