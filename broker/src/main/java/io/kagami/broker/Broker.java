@@ -72,11 +72,11 @@ import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.Transports;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.SystemPlatform;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.netty.util.HashedWheelTimer;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.Timer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Instant;
@@ -348,7 +348,10 @@ public final class Broker implements AutoCloseable {
             StatusPage page = begun(
                     "status page",
                     new StatusPage(
-                            StatusPageAccess.of(config), new PageSource(), clock, () -> System.nanoTime() / 1_000_000));
+                            StatusPageAccess.of(config),
+                            new PageSource(),
+                            clock,
+                            () -> Platform.nanoTime() / 1_000_000));
             ScrapeServer scrape =
                     begun("metrics", new ScrapeServer(exposition::text, this::missing, this::troubles, page));
             bound.metrics(scrape.start(
@@ -382,16 +385,15 @@ public final class Broker implements AutoCloseable {
     }
 
     private Clocks clocks() {
-        AwakeTime time = new AwakeTime(System::nanoTime);
+        AwakeTime time = new AwakeTime(Platform::nanoTime);
         // on a thread that hears the clients whose deadlines it is for
         server.io().scheduleWithFixedDelay(time::look, AwakeTime.LOOK_MS, AwakeTime.LOOK_MS, TimeUnit.MILLISECONDS);
-        return new Clocks(clock, new SettledClock(clock, System::nanoTime), time);
+        return new Clocks(clock, new SettledClock(clock, Platform::nanoTime), time);
     }
 
     private List<Map<Short, Handler>> families(
             LogDirectories logs, MoveLoops moves, Clocks clocks, QuorumHandler quorum) {
-        HashedWheelTimer timer = new HashedWheelTimer(
-                new DefaultThreadFactory("fetch-timer", true), TIMER_TICK_MS, TimeUnit.MILLISECONDS);
+        Timer timer = Platform.current().newWheelTimer("fetch-timer", TIMER_TICK_MS);
         begun("timer", timer::stop);
         int inflatedBytesMax = BrokerOptions.inflatedBytesMax();
         FetchHandler fetch = new FetchHandler(
@@ -564,7 +566,7 @@ public final class Broker implements AutoCloseable {
         String version = Broker.class.getPackage().getImplementationVersion();
         return "Kagami " + (version == null ? "(development)" : version) + ", node " + config.nodeId() + " of cluster "
                 + cluster.image().clusterId() + ", " + bound + ", transport "
-                + Transports.name();
+                + SystemPlatform.transport();
     }
 
     /** Stops everything in reverse order; a part that fails to stop does not keep the others from it. */

@@ -6,6 +6,7 @@ import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.peer.ControllerChannel.Kind;
 import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.platform.Platform;
 import io.kagami.raft.Node;
 import io.kagami.raft.Quorum;
 import io.kagami.raft.RaftConfig;
@@ -34,7 +35,7 @@ final class ControllerLink implements QuorumLink {
     private final Consumer<String> onStatus;
     private String clusterId;
     private CompletableFuture<Void> holderProbe;
-    private long warningDueNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(FIRST_WARNING_SECONDS);
+    private long warningDueNanos = Platform.nanoTime() + TimeUnit.SECONDS.toNanos(FIRST_WARNING_SECONDS);
 
     /** @param metadataLost whether the node has logs but no metadata, so that it must not found a cluster */
     ControllerLink(
@@ -123,8 +124,8 @@ final class ControllerLink implements QuorumLink {
 
     private void report(String status) {
         onStatus.accept(status);
-        if (System.nanoTime() - warningDueNanos >= 0) {
-            warningDueNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(WARN_EVERY_SECONDS);
+        if (Platform.nanoTime() - warningDueNanos >= 0) {
+            warningDueNanos = Platform.nanoTime() + TimeUnit.SECONDS.toNanos(WARN_EVERY_SECONDS);
             LOG.warn("This node is {}", status);
         }
     }

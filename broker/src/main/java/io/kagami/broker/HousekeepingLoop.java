@@ -4,8 +4,9 @@ import io.kagami.broker.move.MoveLoops;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.time.Clocks;
 import io.kagami.log.LogDirectory;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import java.time.InstantSource;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -24,6 +25,7 @@ final class HousekeepingLoop implements AutoCloseable {
     private static final long HEAL_EVERY_MS = 3_000;
     private static final long RECONCILE_EVERY_MS = 1_000;
     private static final long MOVE_EVERY_MS = 1_000;
+    private static final long CLOSE_MS = 5_000;
 
     private final PartitionTable partitions;
     private final LogDirectory logs;
@@ -41,11 +43,7 @@ final class HousekeepingLoop implements AutoCloseable {
         this.clock = clocks.wall();
         this.settled = clocks.settled();
         this.retentionEveryMs = retentionEveryMs;
-        this.thread = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread made = new Thread(task, "housekeeping");
-            made.setDaemon(true);
-            return made;
-        });
+        this.thread = Platform.current().newLoop("housekeeping");
     }
 
     void start(Runnable checkpointWatermarks) {
@@ -86,12 +84,8 @@ final class HousekeepingLoop implements AutoCloseable {
     @Override
     public void close() {
         thread.shutdownNow();
-        try {
-            if (!thread.awaitTermination(5, TimeUnit.SECONDS)) {
-                LOG.warn("housekeeping does not end");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (!Tasks.awaitTermination(thread, CLOSE_MS)) {
+            LOG.warn("housekeeping does not end");
         }
     }
 }

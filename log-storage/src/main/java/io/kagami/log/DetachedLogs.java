@@ -46,7 +46,9 @@ final class DetachedLogs {
         for (Detached next = waiting.poll(); next != null; next = waiting.poll()) {
             LogName name = next.log().name();
             boolean deletes = next.disposal() == Disposal.DELETE;
-            Path target = directory.root().resolve(deletes ? DirectoryNames.deleted(name) : DirectoryNames.stray(name));
+            Path target = directory
+                    .root()
+                    .resolve(deletes ? DirectoryNames.deleted(disk, name) : DirectoryNames.stray(disk, name));
             try {
                 if (rename(next.log(), target) && deletes) {
                     deleted.add(target);

@@ -48,18 +48,18 @@ public final class DirectoryNames {
     }
 
     /** The name that a deleted log gets until its files are gone. */
-    static String deleted(LogName name) {
-        return renamed(name, DELETED);
+    static String deleted(Disk disk, LogName name) {
+        return renamed(disk, name, DELETED);
     }
 
     /** The name that a log of no known topic gets for good. */
-    static String stray(LogName name) {
-        return renamed(name, STRAY);
+    static String stray(Disk disk, LogName name) {
+        return renamed(disk, name, STRAY);
     }
 
     /** The name of a copy that is to take the log's place; whole, since it is all that tells whose copy it is. */
-    static String future(LogName name) {
-        return name + suffix(FUTURE);
+    static String future(Disk disk, LogName name) {
+        return name + suffix(disk, FUTURE);
     }
 
     /** Whether the name of the log leaves room for that. */
@@ -74,12 +74,12 @@ public final class DirectoryNames {
         return named ? parse(directory.substring(0, end)) : Optional.empty();
     }
 
-    private static String suffix(String ending) {
-        return "." + UUID.randomUUID().toString().replace("-", "") + ending;
+    private static String suffix(Disk disk, String ending) {
+        return "." + disk.threads().uniqueIds().get().toString().replace("-", "") + ending;
     }
 
-    private static String renamed(LogName name, String ending) {
-        String suffix = suffix(ending);
+    private static String renamed(Disk disk, LogName name, String ending) {
+        String suffix = suffix(disk, ending);
         String full = name.toString();
         return full.substring(0, Math.min(full.length(), NAME_MAX - suffix.length())) + suffix;
     }

@@ -50,7 +50,7 @@ public final class FileLogDirectory implements LogDirectory {
     private final WriteProbe probe;
     private final Retries retries = new Retries();
     private final RemovedSegments removed;
-    private final FlushLoop flusher = new FlushLoop();
+    private final FlushLoop flusher;
     private final AtomicInteger reserved = new AtomicInteger();
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile Function<LogName, LogOptions> options = name -> LogOptions.DEFAULT;
@@ -62,6 +62,7 @@ public final class FileLogDirectory implements LogDirectory {
         this.root = root;
         this.clock = clock;
         this.lock = lock;
+        this.flusher = new FlushLoop(disk.threads());
         this.removed = new RemovedSegments(disk);
         this.clean = disk.delete(root.resolve(CLEAN));
         disk.forceDirectory(root);
@@ -137,7 +138,7 @@ public final class FileLogDirectory implements LogDirectory {
         refused.putAll(refusals);
         long begun = clock.millis();
         RecoveryLoop.forEach(
-                parallel, found.stream().sorted(DirectoryNames.ORDER).toList(), name -> openFirst(name)
+                disk, parallel, found.stream().sorted(DirectoryNames.ORDER).toList(), name -> openFirst(name)
                         .ifPresent(log -> logs.put(name, log)));
         LOG.atInfo()
                 .addKeyValue("directory", root)
@@ -546,7 +547,7 @@ public final class FileLogDirectory implements LogDirectory {
         }
         flusher.close();
         AtomicBoolean allClean = new AtomicBoolean(true);
-        RecoveryLoop.forEach(Math.max(threads, RecoveryLoop.DISK_THREADS), logs(), log -> {
+        RecoveryLoop.forEach(disk, Math.max(threads, RecoveryLoop.DISK_THREADS), logs(), log -> {
             if (!(log instanceof SegmentedLog segmented && segmented.close())) {
                 allClean.set(false);
             }

@@ -1,12 +1,13 @@
 package io.kagami.log;
 
+import io.kagami.log.disk.DiskThreads;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The threads {@code flush-N} of one data directory, which wait for its disk so that no other thread has to. All who ask for the same log
@@ -16,26 +17,19 @@ final class FlushLoop implements AutoCloseable {
     /** Forces of different files that are under way together share the commits of the file system's journal. */
     private static final int THREADS = 4;
 
-    private static final int IDLE_S = 30;
     private static final int CLOSE_S = 5;
 
     private final Map<PartitionLog, Turn> turns = new HashMap<>();
-    private final ThreadPoolExecutor threads;
+    private final ExecutorService threads;
+    private final AtomicLong flushes = new AtomicLong();
 
     /** One log: the force that is asked for and not begun, or null. */
     private static final class Turn {
         private CompletableFuture<Void> next = new CompletableFuture<>();
     }
 
-    FlushLoop() {
-        int[] number = {0};
-        this.threads = new ThreadPoolExecutor(
-                THREADS, THREADS, IDLE_S, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                    Thread made = new Thread(task, "flush-" + number[0]++);
-                    made.setDaemon(true);
-                    return made;
-                });
-        threads.allowCoreThreadTimeOut(true);
+    FlushLoop(DiskThreads diskThreads) {
+        this.threads = diskThreads.pools().apply("flush", THREADS);
     }
 
     /** Completes on a flush thread when all that the view of the log shows by now is on disk, or with a {@link StorageFault}. */
@@ -80,6 +74,7 @@ final class FlushLoop implements AutoCloseable {
         } catch (RuntimeException | Error e) {
             failure = e;
         }
+        flushes.incrementAndGet();
         boolean again;
         synchronized (turns) {
             again = turns.get(log).next != null;
@@ -102,13 +97,13 @@ final class FlushLoop implements AutoCloseable {
     public void close() {
         threads.shutdown();
         try {
-            long completed = threads.getCompletedTaskCount();
+            long completed = flushes.get();
             while (!threads.awaitTermination(CLOSE_S, TimeUnit.SECONDS)) {
-                if (completed == threads.getCompletedTaskCount()) {
+                if (completed == flushes.get()) {
                     threads.shutdownNow();
                     return;
                 }
-                completed = threads.getCompletedTaskCount();
+                completed = flushes.get();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

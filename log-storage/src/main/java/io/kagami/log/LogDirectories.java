@@ -51,9 +51,9 @@ public final class LogDirectories implements LogDirectory {
         /** Logs that the directory had when it went away. */
         private volatile int lost;
 
-        Slot(Path path, int number) {
+        Slot(Path path, UpkeepLoop upkeep) {
             this.path = path;
-            this.upkeep = new UpkeepLoop(number);
+            this.upkeep = upkeep;
         }
     }
 
@@ -95,7 +95,7 @@ public final class LogDirectories implements LogDirectory {
             Function<LogName, LogOptions> options,
             InstantSource clock,
             int recoveryThreads) {
-        return open(disk, new DiskWatch(paths, System::nanoTime), paths, options, clock, recoveryThreads);
+        return open(disk, new DiskWatch(paths, disk.threads().nanoTime()), paths, options, clock, recoveryThreads);
     }
 
     /** As the other, on this disk. The watch sees every call to it. */
@@ -108,7 +108,7 @@ public final class LogDirectories implements LogDirectory {
             int recoveryThreads) {
         refuseIfOverlapping(paths);
         LogDirectories all = new LogDirectories(disk, watch, clock, options, recoveryThreads);
-        paths.forEach(path -> all.slots.add(new Slot(path, all.slots.size())));
+        paths.forEach(path -> all.slots.add(new Slot(path, new UpkeepLoop(disk.threads(), all.slots.size()))));
         try {
             all.openAll();
             return all;
@@ -167,6 +167,7 @@ public final class LogDirectories implements LogDirectory {
         boolean used = slots.stream().anyMatch(slot -> disk.exists(slot.path.resolve(DirectoryLock.FILE)));
         Map<Slot, FileLogDirectory> prepared = new ConcurrentHashMap<>();
         RecoveryLoop.forEach(
+                disk,
                 slots.size(),
                 slots,
                 slot -> attempt(slot, () -> {
@@ -185,7 +186,7 @@ public final class LogDirectories implements LogDirectory {
                 refused.put(name, twice(name, paths));
             }
         });
-        RecoveryLoop.forEach(slots.size(), prepared.keySet(), slot -> {
+        RecoveryLoop.forEach(disk, slots.size(), prepared.keySet(), slot -> {
             FileLogDirectory directory = prepared.get(slot);
             directory.openLogs(options, refused, recoveryThreads);
             slot.directory = directory;
@@ -340,7 +341,7 @@ public final class LogDirectories implements LogDirectory {
             shares.computeIfAbsent(placeFor(log.name(), online), any -> new ArrayList<>())
                     .add(log);
         }
-        RecoveryLoop.forEach(shares.size(), shares.keySet(), directory -> {
+        RecoveryLoop.forEach(disk, shares.size(), shares.keySet(), directory -> {
             List<NewLog> share = shares.get(directory);
             try {
                 directory.createAll(share);
@@ -374,7 +375,7 @@ public final class LogDirectories implements LogDirectory {
     @Override
     public void disposeDetached() {
         List<FileLogDirectory> online = open();
-        RecoveryLoop.forEach(online.size(), online, FileLogDirectory::disposeDetached);
+        RecoveryLoop.forEach(disk, online.size(), online, FileLogDirectory::disposeDetached);
     }
 
     /** On the threads of the directories; does not wait for them. */
@@ -515,7 +516,7 @@ public final class LogDirectories implements LogDirectory {
     void closeWithin(int seconds) {
         moves.close();
         List<StorageFault> failed = new ArrayList<>();
-        RecoveryLoop.forEachWhileProgressing(seconds, this::progress, slots, slot -> {
+        RecoveryLoop.forEachWhileProgressing(disk, seconds, this::progress, slots, slot -> {
                     slot.upkeep.close();
                     FileLogDirectory directory = slot.directory;
                     if (directory != null) {

@@ -61,7 +61,7 @@ final class LogMaker {
             return;
         }
         Map<LogName, SegmentedLog> made = new ConcurrentHashMap<>();
-        RecoveryLoop.forEach(RecoveryLoop.DISK_THREADS, wanted, log -> makeOrNone(log)
+        RecoveryLoop.forEach(disk, RecoveryLoop.DISK_THREADS, wanted, log -> makeOrNone(log)
                 .ifPresent(fresh -> made.put(log.name(), fresh)));
         try {
             forceNames(made.values());

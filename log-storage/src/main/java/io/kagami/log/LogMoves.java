@@ -144,7 +144,7 @@ public final class LogMoves {
             throw new StorageFault("no log is moved while a data directory is offline: " + why, null);
         });
         drop(name);
-        Path path = to.root().resolve(DirectoryNames.future(name));
+        Path path = to.root().resolve(DirectoryNames.future(disk, name));
         try {
             to.requirePresent();
             to.remove(to.directoryOf(name)); // what a create left that did not get far would be in the way
@@ -182,7 +182,7 @@ public final class LogMoves {
         }
         move.drop();
         move.to.offsets().notExpected(name);
-        Path doomed = move.to.root().resolve(DirectoryNames.deleted(name));
+        Path doomed = move.to.root().resolve(DirectoryNames.deleted(disk, name));
         try {
             disk.rename(move.copy.directory(), doomed);
             disk.forceDirectory(move.to.root());
@@ -368,7 +368,7 @@ public final class LogMoves {
 
     private void rename(Move move, SegmentedLog log, FileLogDirectory from) throws IOException {
         Path live = from.directoryOf(move.name);
-        Path doomed = from.root().resolve(DirectoryNames.deleted(move.name));
+        Path doomed = from.root().resolve(DirectoryNames.deleted(disk, move.name));
         disk.rename(live, doomed);
         boolean done = false;
         try {

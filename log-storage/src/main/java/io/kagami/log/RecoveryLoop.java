@@ -1,5 +1,6 @@
 package io.kagami.log;
 
+import io.kagami.log.disk.Disk;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -8,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -24,26 +24,23 @@ final class RecoveryLoop implements AutoCloseable {
     private static final long POLL_MS = 100;
 
     private final ExecutorService threads;
+    private final LongSupplier nanoTime;
 
-    private RecoveryLoop(int count) {
-        int[] number = {0};
-        this.threads = Executors.newFixedThreadPool(count, task -> {
-            Thread made = new Thread(task, "recovery-" + number[0]++);
-            made.setDaemon(true);
-            return made;
-        });
+    private RecoveryLoop(Disk disk, int count) {
+        this.threads = disk.threads().pools().apply("recovery", count);
+        this.nanoTime = disk.threads().nanoTime();
     }
 
     /**
      * Does the task for each, on that many threads, and returns when all are done. With one thread, or one thing to do, that is the caller's.
      * What a task throws is thrown here, after all have ended.
      */
-    static <T> void forEach(int threads, Collection<T> all, Consumer<T> task) {
+    static <T> void forEach(Disk disk, int threads, Collection<T> all, Consumer<T> task) {
         if (threads <= 1 || all.size() <= 1) {
             all.forEach(task);
             return;
         }
-        try (RecoveryLoop loop = new RecoveryLoop(Math.min(threads, all.size()))) {
+        try (RecoveryLoop loop = new RecoveryLoop(disk, Math.min(threads, all.size()))) {
             loop.run(all, task);
         }
     }
@@ -54,20 +51,20 @@ final class RecoveryLoop implements AutoCloseable {
      * @return what went wrong, by what it went wrong with
      */
     static <T> Map<T, Throwable> forEachWhileProgressing(
-            int seconds, ToLongFunction<T> progress, Collection<T> all, Consumer<T> task) {
+            Disk disk, int seconds, ToLongFunction<T> progress, Collection<T> all, Consumer<T> task) {
         Map<T, Throwable> failed = new LinkedHashMap<>();
         if (all.isEmpty()) {
             return failed;
         }
-        long startNanos = System.nanoTime();
-        try (RecoveryLoop loop = new RecoveryLoop(all.size())) {
+        try (RecoveryLoop loop = new RecoveryLoop(disk, all.size())) {
+            long startNanos = loop.nanoTime.getAsLong();
             Map<T, Future<?>> results = new LinkedHashMap<>();
             all.forEach(each -> results.put(each, loop.threads.submit(() -> task.accept(each))));
             Map<T, Long> initial = new HashMap<>();
             all.forEach(each -> initial.put(each, progress.applyAsLong(each)));
             results.forEach((each, result) -> {
                 try {
-                    await(result, seconds, () -> progress.applyAsLong(each), initial.get(each), startNanos);
+                    loop.await(result, seconds, () -> progress.applyAsLong(each), initial.get(each), startNanos);
                 } catch (ExecutionException e) {
                     failed.put(each, e.getCause());
                 } catch (TimeoutException e) {
@@ -81,7 +78,7 @@ final class RecoveryLoop implements AutoCloseable {
         return failed;
     }
 
-    private static void await(Future<?> result, int seconds, LongSupplier progress, long initial, long startNanos)
+    private void await(Future<?> result, int seconds, LongSupplier progress, long initial, long startNanos)
             throws ExecutionException, TimeoutException, InterruptedException {
         long seen = initial;
         long seenNanos = startNanos;
@@ -93,8 +90,8 @@ final class RecoveryLoop implements AutoCloseable {
                 long now = progress.getAsLong();
                 if (now != seen) {
                     seen = now;
-                    seenNanos = System.nanoTime();
-                } else if (System.nanoTime() - seenNanos >= TimeUnit.SECONDS.toNanos(seconds)) {
+                    seenNanos = nanoTime.getAsLong();
+                } else if (nanoTime.getAsLong() - seenNanos >= TimeUnit.SECONDS.toNanos(seconds)) {
                     throw e;
                 }
             }

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -106,10 +107,11 @@ final class RemovedSegments {
         synchronized (this) {
             whole = new LinkedHashMap<>(directories);
         }
-        long startNanos = System.nanoTime();
+        LongSupplier nanoTime = disk.threads().nanoTime();
+        long startNanos = nanoTime.getAsLong();
         for (Map.Entry<Path, Disk> next : whole.entrySet()) {
             remove(next.getKey(), next.getValue());
-            if (System.nanoTime() - startNanos > SWEEP_NANOS_MAX) {
+            if (nanoTime.getAsLong() - startNanos > SWEEP_NANOS_MAX) {
                 return;
             }
         }

@@ -1,7 +1,7 @@
 package io.kagami.log;
 
+import io.kagami.log.disk.DiskThreads;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -17,12 +17,8 @@ final class UpkeepLoop implements AutoCloseable {
     private final AtomicInteger waiting = new AtomicInteger();
     private final ExecutorService thread;
 
-    UpkeepLoop(int number) {
-        thread = Executors.newSingleThreadExecutor(task -> {
-            Thread made = new Thread(task, "upkeep-" + number);
-            made.setDaemon(true);
-            return made;
-        });
+    UpkeepLoop(DiskThreads threads, int number) {
+        thread = threads.pools().apply("upkeep-" + number, 1);
     }
 
     /** False when it has enough to do. */

@@ -1,5 +1,6 @@
 package io.kagami.log;
 
+import io.kagami.log.disk.FileDisk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import net.jqwik.api.ForAll;
@@ -23,7 +24,7 @@ class DirectoryNamesTest {
             @ForAll @IntRange(min = 0) int partition) {
         LogName name = new LogName(topic, partition);
         assertThat(DirectoryNames.parse(name.toString())).contains(name);
-        String deleted = DirectoryNames.deleted(name);
+        String deleted = DirectoryNames.deleted(new FileDisk(), name);
         assertThat(deleted.length()).isLessThanOrEqualTo(255);
         assertThat(DirectoryNames.parse(deleted)).isEmpty();
     }

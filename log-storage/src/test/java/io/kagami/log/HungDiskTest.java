@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.kagami.log.FaultyDisk.Op;
 import io.kagami.log.disk.DiskWatch;
 import io.kagami.log.disk.DiskWatch.Stall;
+import io.kagami.log.disk.FileDisk;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -150,6 +151,7 @@ class HungDiskTest {
         AtomicLong calls = new AtomicLong();
 
         assertThat(RecoveryLoop.forEachWhileProgressing(
+                        new FileDisk(),
                         1,
                         directory -> {
                             if (System.nanoTime() - endNanos > 0) {

@@ -3,9 +3,9 @@ package io.kagami.mirror;
 import io.kagami.mirror.core.PatternAdvice;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.credentials.SecretReuse;
-import io.kagami.protocol.Transports;
 import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.config.KeyReview;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.security.SecurityFault;
 import io.kagami.protocol.security.SecurityKeys;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 /** Checks a new or changed mirror configuration before it is stored, with the parsers that later use it, and encrypts its secrets. Thread-safe. */
 public final class ConfigAdmission {
     private static final Pattern PROVIDER_REFERENCE = Pattern.compile("\\$\\{(env|file|directory):");
-    private static final Executor BLOCKING = Transports.blocking("mirror-config");
+    private static final Executor BLOCKING = Tasks.blocking("mirror-config");
 
     /**
      * An accepted change.

@@ -1,10 +1,12 @@
 package io.kagami.mirror;
 
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import java.time.InstantSource;
+import java.util.Random;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,24 +17,21 @@ import org.slf4j.LoggerFactory;
  */
 public final class MirrorLoop implements MirrorExecutor, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MirrorLoop.class);
-    private static final long ORIGIN_NANOS = System.nanoTime();
+
+    private static final long CLOSE_MS = 5_000;
 
     private final String mirror;
     private final InstantSource clock;
-    private final ScheduledThreadPoolExecutor executor;
+    private final ScheduledExecutorService executor;
+    private final Random random = Platform.current().newRandom();
+
+    /** Null between tasks. */
     private volatile Thread thread;
 
     public MirrorLoop(String mirror, InstantSource clock) {
         this.mirror = mirror;
         this.clock = clock;
-        this.executor = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread created = new Thread(task, "mirror-loop-" + mirror);
-            created.setDaemon(true);
-            thread = created;
-            return created;
-        });
-        executor.setRemoveOnCancelPolicy(true);
-        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        this.executor = Platform.current().newLoop("mirror-loop-" + mirror);
     }
 
     @Override
@@ -62,12 +61,12 @@ public final class MirrorLoop implements MirrorExecutor, AutoCloseable {
 
     @Override
     public long elapsedMs() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - ORIGIN_NANOS);
+        return TimeUnit.NANOSECONDS.toMillis(Platform.nanoTime());
     }
 
     @Override
     public double jitter() {
-        return ThreadLocalRandom.current().nextDouble();
+        return random.nextDouble();
     }
 
     @Override
@@ -84,23 +83,21 @@ public final class MirrorLoop implements MirrorExecutor, AutoCloseable {
     @Override
     public void close() {
         executor.shutdown();
-        try {
-            if (!executor.awaitTermination(5, TimeUnit.SECONDS)) {
-                executor.shutdownNow();
-            }
-        } catch (InterruptedException e) {
+        if (!Tasks.awaitTermination(executor, CLOSE_MS)) {
             executor.shutdownNow();
-            Thread.currentThread().interrupt();
         }
     }
 
     private Runnable guarded(Runnable task) {
         return () -> {
+            thread = Thread.currentThread();
             try {
                 task.run();
             } catch (Throwable t) {
                 // This is a bug, but the other partitions still need the thread.
                 LOG.atError().addKeyValue("mirror", mirror).setCause(t).log("A mirror loop task failed");
+            } finally {
+                thread = null;
             }
         };
     }

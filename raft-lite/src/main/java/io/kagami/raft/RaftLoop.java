@@ -7,9 +7,14 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +39,14 @@ public final class RaftLoop implements Raft {
     private static final long MESSAGE_BYTES_MAX = 64L << 20;
     private static final int GROUP_INPUTS_MAX = 65_536;
 
+    /**
+     * What the loop runs on.
+     *
+     * @param thread one thread, which the loop shuts down when it ends
+     * @param random must not repeat the numbers of an earlier run of any node
+     */
+    public record Host(ScheduledExecutorService thread, LongSupplier nanoTime, Random random) {}
+
     private enum Kind {
         PROPOSAL,
         MESSAGE,
@@ -53,7 +66,17 @@ public final class RaftLoop implements Raft {
 
     private final Object lock = new Object();
     private final CompletableFuture<Void> started = new CompletableFuture<>();
-    private final Thread thread;
+    private final Host host;
+    private final ScheduledExecutorService thread;
+    private final AtomicBoolean woken = new AtomicBoolean();
+
+    /** Null between turns. */
+    private volatile Thread running;
+
+    /** Wakes the loop at the replica's next deadline. Owned by the loop, like {@code drainDeadlineMs}. */
+    private Future<?> timer = CompletableFuture.completedFuture(null);
+
+    private long drainDeadlineMs = Long.MAX_VALUE;
     /** Queued proposals and tasks. */
     private int requests;
 
@@ -67,12 +90,14 @@ public final class RaftLoop implements Raft {
             RaftStore store,
             Transport transport,
             ReplicatedMachine machine,
-            Consumer<Throwable> fatal) {
+            Consumer<Throwable> fatal,
+            Host host) {
+        this.host = host;
         this.limits = config.limits();
         this.store = store;
-        this.replica = new Replica(config, store, transport, machine, RaftLoop::nowMs, new Random());
+        this.replica = new Replica(config, store, transport, machine, this::nowMs, host.random());
         this.fatal = fatal;
-        this.thread = new Thread(this::run, THREAD_NAME);
+        this.thread = host.thread();
     }
 
     /**
@@ -89,8 +114,21 @@ public final class RaftLoop implements Raft {
             Transport transport,
             ReplicatedMachine machine,
             Consumer<Throwable> fatal) {
-        RaftLoop loop = new RaftLoop(config, store, transport, machine, fatal);
-        loop.thread.start();
+        ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1, task -> new Thread(task, THREAD_NAME));
+        thread.setRemoveOnCancelPolicy(true);
+        return start(config, store, transport, machine, fatal, new Host(thread, System::nanoTime, new Random()));
+    }
+
+    /** As the other, on the given thread and clock. */
+    public static RaftLoop start(
+            RaftConfig config,
+            RaftStore store,
+            Transport transport,
+            ReplicatedMachine machine,
+            Consumer<Throwable> fatal,
+            Host host) {
+        RaftLoop loop = new RaftLoop(config, store, transport, machine, fatal, host);
+        loop.wake();
         try {
             loop.started.get();
             return loop;
@@ -171,17 +209,16 @@ public final class RaftLoop implements Raft {
     @Override
     public void close() {
         synchronized (lock) {
-            if (!closing) {
-                closing = true;
-                enqueue(new Input(Kind.TASK, 0, () -> {}, null));
+            closing = true;
+            if (!ended) {
+                wake();
             }
         }
-        if (Thread.currentThread().equals(thread)) {
+        if (Thread.currentThread().equals(running)) {
             return;
         }
         try {
-            thread.join(CLOSE_MS_MAX);
-            if (thread.isAlive()) {
+            if (!thread.awaitTermination(CLOSE_MS_MAX, TimeUnit.MILLISECONDS)) {
                 LOG.atError().addKeyValue("waitedMs", CLOSE_MS_MAX).log("the raft loop did not end: its disk hangs");
             }
         } catch (InterruptedException e) {
@@ -189,8 +226,8 @@ public final class RaftLoop implements Raft {
         }
     }
 
-    private static long nowMs() {
-        return Math.floorDiv(System.nanoTime(), 1_000_000);
+    private long nowMs() {
+        return Math.floorDiv(host.nanoTime().getAsLong(), 1_000_000);
     }
 
     private CompletableFuture<Void> call(Supplier<CompletableFuture<Void>> operation) {
@@ -226,6 +263,7 @@ public final class RaftLoop implements Raft {
     private void enqueue(Input input) {
         count(input, 1);
         queue.add(input);
+        wake();
     }
 
     private void count(Input input, int change) {
@@ -245,34 +283,71 @@ public final class RaftLoop implements Raft {
         }
     }
 
-    private void run() {
-        try (store) {
-            replica.start();
-            started.complete(null);
-            while (!closing || hasRequests()) {
-                step();
+    private void wake() {
+        if (!woken.getAndSet(true)) {
+            thread.execute(() -> {
+                woken.set(false);
+                turn();
+            });
+        }
+    }
+
+    private void turn() {
+        if (thread.isShutdown()) {
+            return;
+        }
+        running = Thread.currentThread();
+        timer.cancel(false);
+        try {
+            if (!started.isDone()) {
+                replica.start();
+                started.complete(null);
             }
-            long deadlineMs = nowMs() + DRAIN_MS_MAX;
-            while (replica.hasProposals() && replica.quorum().leaderId() >= 0 && nowMs() < deadlineMs) {
-                step();
+            step();
+            if (drained()) {
+                end(CLOSED);
+                store.close();
+            } else if (queue.isEmpty()) {
+                timer = thread.schedule(this::turn, replica.nextDeadlineMs() - nowMs(), TimeUnit.MILLISECONDS);
+            } else {
+                wake();
             }
-            end(CLOSED);
         } catch (Throwable failure) {
-            end("the metadata log failed (" + failure + ")");
-            if (!started.completeExceptionally(failure)) {
-                if (failure instanceof RolledBack) {
-                    LOG.warn(failure.getMessage());
-                } else {
-                    LOG.atError().setCause(failure).log("the raft loop has failed");
-                }
-                fatal.accept(failure);
+            fail(failure);
+        } finally {
+            running = null;
+        }
+    }
+
+    /** Whether a closing loop has nothing left to wait for. */
+    private boolean drained() {
+        if (!closing || hasRequests()) {
+            return false;
+        }
+        drainDeadlineMs = Math.min(drainDeadlineMs, nowMs() + DRAIN_MS_MAX);
+        return !replica.hasProposals() || replica.quorum().leaderId() < 0 || nowMs() >= drainDeadlineMs;
+    }
+
+    private void fail(Throwable failure) {
+        try {
+            store.close();
+        } catch (RuntimeException | Error e) {
+            failure.addSuppressed(e);
+        }
+        end("the metadata log failed (" + failure + ")");
+        if (!started.completeExceptionally(failure)) {
+            if (failure instanceof RolledBack) {
+                LOG.warn(failure.getMessage());
+            } else {
+                LOG.atError().setCause(failure).log("the raft loop has failed");
             }
+            fatal.accept(failure);
         }
     }
 
     /** One group: the inputs up to the next task or the size of a batch. */
-    private void step() throws InterruptedException {
-        Input next = queue.poll(replica.nextDeadlineMs() - nowMs(), TimeUnit.MILLISECONDS);
+    private void step() {
+        Input next = queue.poll();
         long bytes = 0;
         for (int taken = 1; next != null; taken++) {
             count(next, -1);
@@ -306,6 +381,7 @@ public final class RaftLoop implements Raft {
         synchronized (lock) {
             ended = true;
             queue.drainTo(left);
+            thread.shutdown();
         }
         replica.stop(cause);
         for (Input input : left) {

@@ -1,6 +1,7 @@
 package io.kagami.broker.audit;
 
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -11,10 +12,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,13 +31,8 @@ public final class AuditLoop implements AutoCloseable {
     private final Path file;
     private final long fileBytesMax;
     private final AtomicLong queuedBytes = new AtomicLong();
-    private final ExecutorService thread = new ThreadPoolExecutor(
-            1,
-            1,
-            0,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(QUEUE_MAX),
-            new DefaultThreadFactory("audit-loop", true));
+    private final ExecutorService thread = Platform.current().newPool("audit-loop", 1);
+    private final Semaphore room = new Semaphore(QUEUE_MAX);
 
     public AuditLoop(Path file) {
         this(file, FILE_BYTES_MAX);
@@ -52,18 +46,18 @@ public final class AuditLoop implements AutoCloseable {
     /** Completes when the operating system has the lines, or after a second. */
     public CompletionStage<Void> append(List<String> lines) {
         long bytes = lines.stream().mapToLong(String::length).sum();
-        if (queuedBytes.getAndAdd(bytes) >= QUEUED_BYTES_MAX) {
+        if (queuedBytes.getAndAdd(bytes) >= QUEUED_BYTES_MAX || !room.tryAcquire()) {
             return reject(lines, bytes);
         }
         try {
-            return CompletableFuture.runAsync(
-                            () -> {
-                                queuedBytes.addAndGet(-bytes);
-                                write(lines);
-                            },
-                            thread)
-                    .copy()
-                    .completeOnTimeout(null, WAIT_MS, TimeUnit.MILLISECONDS);
+            CompletableFuture<Void> written = CompletableFuture.runAsync(
+                    () -> {
+                        room.release();
+                        queuedBytes.addAndGet(-bytes);
+                        write(lines);
+                    },
+                    thread);
+            return Tasks.completeOnTimeout(written.copy(), null, WAIT_MS);
         } catch (RejectedExecutionException e) {
             return reject(lines, bytes);
         }
@@ -89,9 +83,12 @@ public final class AuditLoop implements AutoCloseable {
 
     private void rotate() throws IOException {
         for (int age = OLD_FILES - 1; age >= 0; age--) {
-            Path older = age == 0 ? file : Path.of(file + "." + age);
+            Path older = age == 0 ? file : file.resolveSibling(file.getFileName() + "." + age);
             if (Files.exists(older)) {
-                Files.move(older, Path.of(file + "." + (age + 1)), StandardCopyOption.REPLACE_EXISTING);
+                Files.move(
+                        older,
+                        file.resolveSibling(file.getFileName() + "." + (age + 1)),
+                        StandardCopyOption.REPLACE_EXISTING);
             }
         }
     }
@@ -103,12 +100,8 @@ public final class AuditLoop implements AutoCloseable {
     @Override
     public void close() {
         thread.shutdown();
-        try {
-            if (!thread.awaitTermination(WAIT_MS, TimeUnit.MILLISECONDS)) {
-                LOG.warn("The audit log {} does not respond; its last lines may be missing", file);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (!Tasks.awaitTermination(thread, WAIT_MS)) {
+            LOG.warn("The audit log {} does not respond; its last lines may be missing", file);
         }
     }
 }

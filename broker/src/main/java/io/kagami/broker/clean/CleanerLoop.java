@@ -9,14 +9,14 @@ import io.kagami.log.clean.CleaningFailed;
 import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.disk.SpaceFloor.Writer;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,12 +59,8 @@ public final class CleanerLoop implements AutoCloseable {
         this.settings = settings;
         this.meters = meters;
         this.clock = clock;
-        this.pace = new IoPace(settings.bytesPerSecond(), System::nanoTime);
-        this.threads = Executors.newCachedThreadPool(task -> {
-            Thread made = new Thread(task, "cleaner");
-            made.setDaemon(true);
-            return made;
-        });
+        this.pace = new IoPace(settings.bytesPerSecond(), Platform::nanoTime);
+        this.threads = Platform.current().newPool("cleaner", Integer.MAX_VALUE);
         meters.state(state::dirtiest, () -> state.failures().size());
     }
 
@@ -192,12 +188,8 @@ public final class CleanerLoop implements AutoCloseable {
             pace.stop();
             threads.shutdown();
         }
-        try {
-            if (!threads.awaitTermination(CLOSE_MS, TimeUnit.MILLISECONDS)) {
-                LOG.warn("compaction does not end");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (!Tasks.awaitTermination(threads, CLOSE_MS)) {
+            LOG.warn("compaction does not end");
         }
     }
 }

@@ -7,6 +7,7 @@ import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
 import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.platform.Platform;
 import io.kagami.raft.Quorum;
 import io.kagami.raft.StoreFault;
 import java.nio.file.Path;
@@ -21,7 +22,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,7 +57,10 @@ final class ClusterJoin {
                         + " empty the directory and name them in controller.quorum.bootstrap.servers."
                         + " To create a new cluster, empty this directory and the data directories.");
             }
-            name(configured != null ? configured : Uuid.randomUuid().toString());
+            name(
+                    configured != null
+                            ? configured
+                            : Platform.current().randomUuid().toString());
         }
         String inLog = cluster.image().clusterId();
         requireSameCluster(directory, inLog, configured, "the metadata log");
@@ -90,9 +93,9 @@ final class ClusterJoin {
      * @param patienceMs how long the session of a previous process with the same id and another directory may last
      */
     long register(Registration node, long cleanEpoch, long patienceMs) {
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
+        long deadline = Platform.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
         Optional<BrokerImage> predecessor = inAnotherDirectory(node);
-        while (predecessor.isPresent() && !predecessor.get().fenced() && System.nanoTime() - deadline < 0) {
+        while (predecessor.isPresent() && !predecessor.get().fenced() && Platform.nanoTime() - deadline < 0) {
             link.onIdInUse(predecessor.get().registration(), node);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
             predecessor = inAnotherDirectory(node);
@@ -115,9 +118,9 @@ final class ClusterJoin {
     /** An operator who sees this node ready may stop the next one, so it first takes over its former voter's place. */
     private void awaitReplacement(Registration node) {
         UUID directoryId = Uuids.toJava(node.directoryId());
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(REPLACEMENT_WAIT_MS);
+        long deadline = Platform.nanoTime() + TimeUnit.MILLISECONDS.toNanos(REPLACEMENT_WAIT_MS);
         boolean controller = link.config(node.id(), directoryId).voterRole();
-        while (controller && awaitsSeat(node.id()) && !cluster.failed() && System.nanoTime() - deadline < 0) {
+        while (controller && awaitsSeat(node.id()) && !cluster.failed() && Platform.nanoTime() - deadline < 0) {
             link.onReplacingVoter();
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
         }

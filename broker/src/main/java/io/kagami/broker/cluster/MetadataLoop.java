@@ -1,11 +1,12 @@
 package io.kagami.broker.cluster;
 
-import java.util.concurrent.BlockingQueue;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,74 +17,76 @@ import org.slf4j.LoggerFactory;
  */
 final class MetadataLoop implements Executor, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataLoop.class);
-    private static final long CLOSE_SECONDS = 30;
+    private static final long CLOSE_MS = 30_000;
 
-    /** Bounded by {@link ClusterMachine#WAITING_MAX}, and one task for each thread in {@link #await}. */
-    private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+    /** Its queue is bounded by {@link ClusterMachine#WAITING_MAX}, and one task for each thread in {@link #await}. */
+    private final ExecutorService thread = Platform.current().newPool("metadata-loop", 1);
 
-    private final Thread thread = new Thread(this::run, "metadata-loop");
-    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final CompletableFuture<Void> failed = new CompletableFuture<>();
     private final Consumer<Throwable> fatal;
-    private volatile boolean closed;
+
+    /** Null between tasks. */
+    private volatile Thread running;
 
     MetadataLoop(Consumer<Throwable> fatal) {
         this.fatal = fatal;
-        thread.setDaemon(true);
-        thread.start();
     }
 
     @Override
     public void execute(Runnable task) {
-        if (!ended.isDone()) {
-            tasks.add(task);
+        try {
+            thread.execute(() -> run(task));
+        } catch (RejectedExecutionException e) {
+            LOG.debug("A metadata change is not published: the metadata log is closed");
         }
     }
 
     /** Runs the task after those that are queued, and waits for it. On the loop itself it runs at once. */
     void await(Runnable task) {
-        if (Thread.currentThread().equals(thread)) {
+        if (inLoop()) {
             task.run();
             return;
         }
         CompletableFuture<Void> done = new CompletableFuture<>();
-        execute(() -> {
-            task.run();
-            done.complete(null);
-        });
         try {
-            CompletableFuture.anyOf(done, ended).join();
+            thread.execute(() -> run(() -> {
+                task.run();
+                done.complete(null);
+            }));
+            CompletableFuture.anyOf(done, failed).join();
+        } catch (RejectedExecutionException e) {
+            throw new IllegalStateException("The metadata log is closed", e);
         } catch (CompletionException e) {
             throw new IllegalStateException("A metadata listener failed", e.getCause());
         }
-        if (!done.isDone()) {
-            throw new IllegalStateException("The metadata log is closed");
-        }
     }
 
-    private void run() {
+    private boolean inLoop() {
+        return Thread.currentThread().equals(running);
+    }
+
+    private void run(Runnable task) {
+        if (failed.isDone()) {
+            return;
+        }
+        running = Thread.currentThread();
         try {
-            while (!closed || !tasks.isEmpty()) {
-                tasks.take().run();
-            }
-            ended.complete(null);
-        } catch (InterruptedException | RuntimeException | Error e) {
+            task.run();
+        } catch (RuntimeException | Error e) {
             LOG.error("A metadata listener failed", e);
-            ended.completeExceptionally(e);
+            failed.completeExceptionally(e);
             fatal.accept(e);
+        } finally {
+            running = null;
         }
     }
 
     /** Runs what is queued, then ends. */
     @Override
     public void close() {
-        closed = true;
-        tasks.offer(() -> {});
-        try {
-            if (!Thread.currentThread().equals(thread)) {
-                TimeUnit.SECONDS.timedJoin(thread, CLOSE_SECONDS);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        thread.shutdown();
+        if (!inLoop() && !Tasks.awaitTermination(thread, CLOSE_MS)) {
+            LOG.warn("A metadata listener is still waiting for a disk");
         }
     }
 }

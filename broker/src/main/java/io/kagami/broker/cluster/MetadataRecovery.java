@@ -5,6 +5,7 @@ import io.kagami.broker.core.cluster.ClusterSnapshot;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.Recovery;
 import io.kagami.broker.core.cluster.Uuids;
+import io.kagami.protocol.platform.Platform;
 import io.kagami.raft.FileRaftStore;
 import io.kagami.raft.Node;
 import io.kagami.raft.QuorumRecovery;
@@ -81,7 +82,7 @@ public final class MetadataRecovery implements AutoCloseable {
     public Membership founders(Set<Integer> others) {
         return log.founders(
                 others.stream().sorted().map(this::registered).toList(),
-                Uuid.randomUuid().getLeastSignificantBits());
+                Platform.current().randomUuid().getLeastSignificantBits());
     }
 
     private Node registered(int id) {

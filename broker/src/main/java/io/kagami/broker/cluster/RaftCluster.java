@@ -32,6 +32,7 @@ import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.platform.Platform;
 import io.kagami.raft.FileRaftStore;
 import io.kagami.raft.Node;
 import io.kagami.raft.Quorum;
@@ -54,7 +55,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
@@ -128,7 +128,7 @@ public final class RaftCluster implements Cluster {
             Consumer<Throwable> fatal,
             QuorumLink link) {
         return start(
-                directory, nodeId, clusterIdOrNull, clock, fatal, link, new DiskWatch(List.of(), System::nanoTime));
+                directory, nodeId, clusterIdOrNull, clock, fatal, link, new DiskWatch(List.of(), Platform::nanoTime));
     }
 
     /** As above. The watch sees each access to the metadata log. */
@@ -191,7 +191,7 @@ public final class RaftCluster implements Cluster {
                 nodeId,
                 identity.directoryId(),
                 link,
-                clock.millis() << 20 ^ Uuid.randomUuid().getLeastSignificantBits(),
+                clock.millis() << 20 ^ Platform.current().randomUuid().getLeastSignificantBits(),
                 fatal);
         try {
             cluster.join(directory, WatchedStore.of(store, directory, watch), identity, clusterIdOrNull);
@@ -215,7 +215,8 @@ public final class RaftCluster implements Cluster {
         storeOwner.ifPresent(owner -> IdentityFile.requireOwner(directory, Integer.toString(owner.id()), nodeId));
         Uuid directoryId = storeOwner
                 .map(owner -> Uuids.toKafka(owner.directoryId()))
-                .orElseGet(() -> unused ? stored.directoryId() : Uuid.randomUuid());
+                .orElseGet(
+                        () -> unused ? stored.directoryId() : Platform.current().randomUuid());
         Identity completed = new Identity(directoryId, stored.clusterId());
         if (!completed.equals(stored)) {
             IdentityFile.write(directory, nodeId, completed);
@@ -232,7 +233,11 @@ public final class RaftCluster implements Cluster {
                 store,
                 link,
                 machine,
-                this::fail);
+                this::fail,
+                new RaftLoop.Host(
+                        Platform.current().newLoop(RaftLoop.THREAD_NAME),
+                        Platform::nanoTime,
+                        Platform.current().newRandom()));
         link.connect(expected, raft::receive);
         loop.await(() -> {});
         String clusterId = new ClusterJoin(this, link).settleClusterId(directory, identity.clusterId(), configured);
@@ -346,7 +351,7 @@ public final class RaftCluster implements Cluster {
             String mirror,
             Uuid sourceTopicId,
             Placement placement) {
-        Uuid chosen = id.equals(Uuid.ZERO_UUID) ? Uuid.randomUuid() : id;
+        Uuid chosen = id.equals(Uuid.ZERO_UUID) ? Platform.current().randomUuid() : id;
         return proposePartitions(
                 name,
                 leaderEpochs.size(),
@@ -362,7 +367,8 @@ public final class RaftCluster implements Cluster {
                 name,
                 partitions,
                 placement,
-                replicas -> new TopicCreated(name, Uuid.randomUuid(), epochs, configs, null, Uuid.ZERO_UUID, replicas));
+                replicas -> new TopicCreated(
+                        name, Platform.current().randomUuid(), epochs, configs, null, Uuid.ZERO_UUID, replicas));
     }
 
     @Override
@@ -435,7 +441,7 @@ public final class RaftCluster implements Cluster {
                 .<CompletionStage<ClusterImage>>map(
                         refusal -> CompletableFuture.failedFuture(new Refused(refusal.errorCode(), refusal.message())))
                 .orElseGet(() -> propose(record.apply(placement.choose(
-                        image.brokers(), added, ThreadLocalRandom.current().nextInt()))))
+                        image.brokers(), added, Platform.current().newRandom().nextInt()))))
                 .whenComplete((result, failure) -> partitionsOnTheirWay.addAndGet(-share));
     }
 

@@ -15,6 +15,7 @@ import io.kagami.broker.core.group.MigrationPolicy;
 import io.kagami.broker.core.group.assign.Assignor;
 import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.config.PropertiesFile;
+import io.kagami.protocol.platform.Platform;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -125,7 +126,7 @@ public final class BrokerConfigReader {
                 integer(BrokerKey.RECOVERY_THREADS),
                 text(BrokerKey.METADATA_LOG_DIR).isEmpty()
                         ? logDirs.get(0).resolve("cluster_metadata")
-                        : Path.of(text(BrokerKey.METADATA_LOG_DIR)),
+                        : Platform.current().path(text(BrokerKey.METADATA_LOG_DIR)),
                 integer(BrokerKey.NUM_PARTITIONS),
                 (short) integer(BrokerKey.REPLICATION_FACTOR),
                 Boolean.parseBoolean(text(BrokerKey.AUTO_CREATE)),
@@ -160,7 +161,7 @@ public final class BrokerConfigReader {
         Set<Path> seen = new HashSet<>();
         BrokerKey key = text(BrokerKey.LOG_DIRS).isEmpty() ? BrokerKey.LOG_DIR : BrokerKey.LOG_DIRS;
         for (String each : ValueRule.split(text(key))) {
-            Path path = Path.of(each);
+            Path path = Platform.current().path(each);
             if (!seen.add(path.toAbsolutePath().normalize())) {
                 throw fault(key, "lists " + each + " twice");
             }
@@ -364,7 +365,7 @@ public final class BrokerConfigReader {
 
     private int threads(BrokerKey key) {
         int value = integer(key);
-        return value > 0 ? value : Runtime.getRuntime().availableProcessors();
+        return value > 0 ? value : Platform.current().processors();
     }
 
     private String text(BrokerKey key) {

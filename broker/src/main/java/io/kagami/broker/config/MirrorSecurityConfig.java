@@ -2,6 +2,7 @@ package io.kagami.broker.config;
 
 import io.kagami.broker.BrokerConfig;
 import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.security.SecurityPolicy;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,7 +28,9 @@ public record MirrorSecurityConfig(
     public static MirrorSecurityConfig of(BrokerConfig config) {
         String keyFile = text(config, BrokerKey.MIRROR_KEY_FILE);
         return new MirrorSecurityConfig(
-                keyFile.isEmpty() ? config.metadataDir().resolve("mirror-secrets.key") : Path.of(keyFile),
+                keyFile.isEmpty()
+                        ? config.metadataDir().resolve("mirror-secrets.key")
+                        : Platform.current().path(keyFile),
                 list(config, BrokerKey.MIRROR_PATHS).stream().map(Path::of).toList(),
                 list(config, BrokerKey.MIRROR_URLS),
                 list(config, BrokerKey.MIRROR_CLASSES),

@@ -3,6 +3,7 @@ package io.kagami.broker.config;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.core.security.Authorizer;
 import io.kagami.protocol.config.ConfigText;
+import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityKeys;
 import io.kagami.protocol.security.ServerTls;
@@ -55,7 +56,9 @@ public record SecurityConfig(
                                 superUsers(text.apply(BrokerKey.SUPER_USERS)),
                                 Boolean.parseBoolean(text.apply(BrokerKey.ALLOW_IF_NO_ACL)))),
                 Integer.parseInt(text.apply(BrokerKey.FAILED_LOGIN_DELAY)),
-                auditLog.isEmpty() ? config.metadataDir().resolve("audit.log") : Path.of(auditLog));
+                auditLog.isEmpty()
+                        ? config.metadataDir().resolve("audit.log")
+                        : Platform.current().path(auditLog));
     }
 
     /** How this node logs in to the controller listeners of its peers. */

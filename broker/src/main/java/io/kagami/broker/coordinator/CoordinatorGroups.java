@@ -7,6 +7,7 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -18,7 +19,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -38,7 +38,7 @@ public final class CoordinatorGroups implements LocalGroups {
     /** Offsets of one partition moved with one append. */
     private static final int MOVES_MAX = 500;
 
-    private static final Executor LATER = CompletableFuture.delayedExecutor(TRY_AGAIN_MS, TimeUnit.MILLISECONDS);
+    private static final Executor LATER = Tasks.delayed(TRY_AGAIN_MS, Tasks.blocking("group-retry"));
 
     private final GroupCoordinator coordinator;
 

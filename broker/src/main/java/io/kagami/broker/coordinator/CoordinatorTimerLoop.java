@@ -1,7 +1,8 @@
 package io.kagami.broker.coordinator;
 
+import io.kagami.protocol.platform.Platform;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,21 +14,14 @@ import org.slf4j.LoggerFactory;
 final class CoordinatorTimerLoop implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CoordinatorTimerLoop.class);
 
-    private final ScheduledThreadPoolExecutor executor;
+    private final ScheduledExecutorService executor;
 
     CoordinatorTimerLoop() {
         this("coordinator-timer");
     }
 
     CoordinatorTimerLoop(String name) {
-        executor = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread thread = new Thread(task, name);
-            thread.setDaemon(true);
-            return thread;
-        });
-        executor.setRemoveOnCancelPolicy(true);
-        executor.setContinueExistingPeriodicTasksAfterShutdownPolicy(false);
-        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        executor = Platform.current().newLoop(name);
     }
 
     Future<?> in(long delayMs, Runnable task) {

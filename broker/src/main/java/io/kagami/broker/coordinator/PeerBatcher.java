@@ -2,6 +2,7 @@ package io.kagami.broker.coordinator;
 
 import io.kagami.broker.peer.Peers;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,7 +17,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -69,7 +69,7 @@ final class PeerBatcher<T> {
         Queued<T> queued = new Queued<>(operation, partitions, new CompletableFuture<>());
         Destination destination = destinations.computeIfAbsent(broker, Destination::new);
         if (destination.offer(queued)) {
-            queued.result().completeOnTimeout(Map.of(), TIMEOUT_MS, TimeUnit.MILLISECONDS);
+            Tasks.completeOnTimeout(queued.result(), Map.of(), TIMEOUT_MS);
             destination.flush();
         } else {
             queued.result().complete(Map.of());

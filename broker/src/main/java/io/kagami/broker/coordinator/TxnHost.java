@@ -11,6 +11,7 @@ import io.kagami.broker.core.txn.TxnRecords;
 import io.kagami.broker.core.txn.TxnShard;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.time.Clocks;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
@@ -23,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.apache.kafka.common.protocol.Errors;
@@ -212,7 +212,7 @@ public final class TxnHost extends ShardRuntime<TxnShard, TxnOutcome> {
         CompletableFuture<Void> ended = ending.get(id);
         return ended == null
                 ? CompletableFuture.completedFuture(null)
-                : ended.copy().completeOnTimeout(null, SETTLED_WAIT_MS, TimeUnit.MILLISECONDS);
+                : Tasks.completeOnTimeout(ended.copy(), null, SETTLED_WAIT_MS);
     }
 
     /** Looks for transactional ids whose time is over. */

@@ -13,6 +13,8 @@ import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.DiskSpace.Level;
 import io.kagami.log.disk.DiskSpace.Measurement;
 import io.kagami.log.disk.DiskWatch;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
@@ -27,8 +29,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
@@ -58,14 +60,7 @@ public final class DiskLoop implements AutoCloseable {
     private final Map<Path, DiskSpace> spaces = new LinkedHashMap<>();
     private final Map<Path, Long> fullSinceMs = new HashMap<>();
     private final AtomicBoolean tickQueued = new AtomicBoolean();
-    private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-                Thread made = new Thread(task, "disk-space");
-                made.setDaemon(true);
-                return made;
-            },
-            new ThreadPoolExecutor.DiscardPolicy());
+    private final ScheduledExecutorService thread = Platform.current().newLoop("disk-space");
 
     /** By node, this one included. Guarded by this. */
     private final Map<Integer, Report> reports = new TreeMap<>();
@@ -90,7 +85,6 @@ public final class DiskLoop implements AutoCloseable {
         this.nowMs = nowMs;
         logDirs.forEach(
                 path -> spaces.put(path, new DiskSpace(path, () -> measure(path), floorSetting, this::tickSoon)));
-        thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
     /** The space of an entry of {@code log.dirs}. */
@@ -125,7 +119,11 @@ public final class DiskLoop implements AutoCloseable {
     /** Other leaders must learn of a full follower before they have written much more. */
     private void tickSoon() {
         if (partitions != null && tickQueued.compareAndSet(false, true)) {
-            thread.execute(this::tick);
+            try {
+                thread.execute(this::tick);
+            } catch (RejectedExecutionException e) {
+                LOG.debug("The free space is not checked: this node is shutting down");
+            }
         }
     }
 
@@ -220,12 +218,8 @@ public final class DiskLoop implements AutoCloseable {
     @Override
     public void close() {
         thread.shutdown();
-        try {
-            if (!thread.awaitTermination(CLOSE_MS, TimeUnit.MILLISECONDS)) {
-                LOG.warn("The check of the free disk space does not end");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (!Tasks.awaitTermination(thread, CLOSE_MS)) {
+            LOG.warn("The check of the free disk space does not end");
         }
     }
 }

@@ -12,6 +12,7 @@ import io.kagami.log.disk.DiskSpace.Measurement;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.FileReason;
 import io.kagami.protocol.config.ConfigText;
+import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -71,7 +72,9 @@ public final class FreeSpaceCommand {
                     "the records of an internal topic cannot be deleted; name another topic");
         }
         return new Arguments(
-                Path.of(options.matchedOptionValue("--config", "")), topic, options.hasMatchedOption("--yes"));
+                Platform.current().path(options.matchedOptionValue("--config", "")),
+                topic,
+                options.hasMatchedOption("--yes"));
     }
 
     private void free(BrokerConfig config) throws IOException {

@@ -4,6 +4,7 @@ import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.DiskSpace.Measurement;
 import io.kagami.log.disk.SpaceFloor.Writer;
 import io.kagami.log.segment.FileNames;
+import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -88,7 +89,7 @@ public final class ReserveFile {
     /** The content is random, because a file system may compress zeros. */
     private static void create(Path file, int bytes) {
         byte[] content = new byte[bytes];
-        new SplittableRandom().nextBytes(content);
+        new SplittableRandom(Platform.current().newRandom().nextLong()).nextBytes(content);
         try {
             Files.write(file, content);
         } catch (IOException e) {

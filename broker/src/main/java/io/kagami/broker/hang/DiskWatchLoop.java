@@ -1,11 +1,12 @@
 package io.kagami.broker.hang;
 
 import io.kagami.log.disk.DiskWatch;
+import io.kagami.protocol.platform.Platform;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
@@ -26,7 +27,7 @@ public final class DiskWatchLoop implements AutoCloseable {
     private final DiskWatch watch;
     private final long fenceAfterMs;
     private final BiConsumer<String, Throwable> fatal;
-    private final ScheduledThreadPoolExecutor thread;
+    private final ScheduledExecutorService thread;
     private List<String> logged = List.of();
 
     public DiskWatchLoop(
@@ -35,14 +36,10 @@ public final class DiskWatchLoop implements AutoCloseable {
         this.directories = Stream.concat(logDirs.stream(), Stream.of(metadataDir))
                 .distinct()
                 .toList();
-        this.watch = new DiskWatch(directories, System::nanoTime);
+        this.watch = new DiskWatch(directories, Platform::nanoTime);
         this.fenceAfterMs = fenceAfterMs;
         this.fatal = fatal;
-        this.thread = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread made = new Thread(task, "disk-watch");
-            made.setDaemon(true);
-            return made;
-        });
+        this.thread = Platform.current().newLoop("disk-watch");
         every(SAMPLE_EVERY_MS, this::sample);
     }
 

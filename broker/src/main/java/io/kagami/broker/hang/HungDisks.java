@@ -3,6 +3,7 @@ package io.kagami.broker.hang;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.peer.ControllerChannel;
 import io.kagami.broker.peer.ControllerChannel.Kind;
+import io.kagami.protocol.platform.Platform;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -19,7 +20,7 @@ public interface HungDisks {
                 cluster::quorum,
                 () -> cluster.applied().brokers().tracksDamage(),
                 (address, message) -> channel.send(address, Kind.HUNG_DISKS, message),
-                () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+                () -> TimeUnit.NANOSECONDS.toMillis(Platform.nanoTime()));
         channel.receive(Kind.HUNG_DISKS, reports::receive);
         local.reportTo(reports);
         return () -> Stream.concat(local.hangs().stream(), reports.ofOthers().stream())

@@ -2,7 +2,7 @@ package io.kagami.broker.metrics;
 
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.credentials.MirrorCredentials;
-import io.kagami.protocol.Transports;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.security.CertificateExpiry;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityKeys;
@@ -25,7 +25,7 @@ final class CertificateMeters {
     private final Supplier<Map<String, CertificateExpiry>> listeners;
     private final Supplier<Collection<MirrorSpec>> mirrors;
     private final MirrorCredentials credentials;
-    private final Executor blocking = Transports.blocking("metrics-certificates");
+    private final Executor blocking = Tasks.blocking("metrics-certificates");
     private final Lookups<String> lookups = new Lookups<>("certificates", Lookups.TIMEOUT_MS);
     private Map<String, Source> sources = Map.of();
 

@@ -1,6 +1,6 @@
 package io.kagami.broker.metrics;
 
-import io.kagami.protocol.Transports;
+import io.kagami.protocol.platform.Tasks;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,7 +15,7 @@ final class DiskMeters {
     }
 
     private final List<Path> directories;
-    private final Executor blocking = Transports.blocking("metrics-disk");
+    private final Executor blocking = Tasks.blocking("metrics-disk");
     private final Lookups<Path> lookups = new Lookups<>("disk space", Lookups.TIMEOUT_MS);
 
     DiskMeters(List<Path> directories) {

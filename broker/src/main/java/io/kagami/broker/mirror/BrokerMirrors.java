@@ -24,6 +24,7 @@ import io.kagami.mirror.runtime.RunningMirrors;
 import io.kagami.mirror.status.MirrorPeer;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.platform.Tasks;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -46,7 +47,7 @@ import org.slf4j.LoggerFactory;
 public final class BrokerMirrors implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerMirrors.class);
     private static final long LOAD_WAIT_MS = 60_000;
-    private static final Executor LATER = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS);
+    private static final Executor LATER = Tasks.delayed(1_000, Tasks.blocking("mirror-retry"));
 
     /**
      * How the topics are made that hold what mirrors store.

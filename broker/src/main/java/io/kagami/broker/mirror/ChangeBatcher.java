@@ -3,13 +3,13 @@ package io.kagami.broker.mirror;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -59,8 +59,7 @@ final class ChangeBatcher<T> {
             if (lingerMs == 0) {
                 resume();
             } else {
-                CompletableFuture.delayedExecutor(lingerMs, TimeUnit.MILLISECONDS, Runnable::run)
-                        .execute(this::resume);
+                Tasks.delayed(lingerMs).execute(this::resume);
             }
             for (Item<T> item : batch) {
                 if (failure == null) {

@@ -9,6 +9,7 @@ import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.ports.LossLedger;
+import io.kagami.protocol.platform.Tasks;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
 import java.util.List;
@@ -17,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
@@ -98,8 +98,7 @@ final class LedgerStore implements LossLedger, AutoCloseable {
         if (topic.partitions() == 0) {
             return CompletableFuture.completedFuture(null);
         }
-        return router.call(0, ledger -> ledger.count(mirror))
-                .orTimeout(COUNT_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+        return Tasks.orTimeout(router.call(0, ledger -> ledger.count(mirror)), COUNT_TIMEOUT_MS)
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                         failure instanceof TimeoutException
                                 ? new TimeoutException("the leader of " + topic.name() + " does not respond")

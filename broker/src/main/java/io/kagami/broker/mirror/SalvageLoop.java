@@ -4,13 +4,14 @@ import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.log.SalvageFile;
 import io.kagami.log.StorageFault;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
 /**
@@ -21,22 +22,16 @@ final class SalvageLoop implements AutoCloseable {
     /** More than the partitions of one broker. */
     private static final int WAITING_MAX = 100_000;
 
-    private static final int IDLE_S = 30;
-    private static final int CLOSE_S = 5;
+    private static final long CLOSE_MS = 5_000;
 
     private final Partitions partitions;
-    private final ThreadPoolExecutor thread;
+    private final ExecutorService thread;
+    private final Semaphore room = new Semaphore(WAITING_MAX);
     private volatile boolean closed;
 
     SalvageLoop(Partitions partitions) {
         this.partitions = partitions;
-        this.thread =
-                new ThreadPoolExecutor(1, 1, IDLE_S, TimeUnit.SECONDS, new LinkedBlockingQueue<>(WAITING_MAX), task -> {
-                    Thread made = new Thread(task, "salvage");
-                    made.setDaemon(true);
-                    return made;
-                });
-        thread.allowCoreThreadTimeOut(true);
+        this.thread = Platform.current().newPool("salvage", 1);
     }
 
     /** Completes on the partition's loop: with the file, empty when there was nothing, or with why there is none. */
@@ -52,7 +47,13 @@ final class SalvageLoop implements AutoCloseable {
     private <T> CompletableFuture<T> run(Partition partition, Supplier<T> work) {
         CompletableFuture<T> result = new CompletableFuture<>();
         try {
-            thread.execute(() -> runOne(partition, work, result));
+            if (!room.tryAcquire()) {
+                throw new RejectedExecutionException();
+            }
+            thread.execute(() -> {
+                room.release();
+                runOne(partition, work, result);
+            });
         } catch (RejectedExecutionException e) {
             result.completeExceptionally(
                     new StorageFault("batches of " + partition + " cannot be salvaged now: " + state(), e));
@@ -92,12 +93,8 @@ final class SalvageLoop implements AutoCloseable {
     public void close() {
         closed = true;
         thread.shutdown();
-        try {
-            if (!thread.awaitTermination(CLOSE_S, TimeUnit.SECONDS)) {
-                thread.shutdownNow();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (!Tasks.awaitTermination(thread, CLOSE_MS)) {
+            thread.shutdownNow();
         }
     }
 }

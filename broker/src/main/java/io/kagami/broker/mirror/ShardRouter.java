@@ -7,6 +7,8 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -24,8 +26,7 @@ final class ShardRouter<T> {
     /** Covers a broker session and an election. */
     private static final long PATIENCE_MS = 12_000;
 
-    private static final Executor LATER =
-            CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS, Runnable::run);
+    private static final Executor LATER = Tasks.delayed(RETRY_MS);
     private static final Set<Errors> RETRIABLE = EnumSet.of(
             Errors.NOT_COORDINATOR,
             Errors.COORDINATOR_LOAD_IN_PROGRESS,
@@ -54,7 +55,7 @@ final class ShardRouter<T> {
 
     <R> CompletableFuture<R> call(int shard, Function<T, CompletionStage<R>> work) {
         CompletableFuture<R> result = new CompletableFuture<>();
-        attempt(shard, work, result, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MS));
+        attempt(shard, work, result, Platform.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MS));
         return result;
     }
 
@@ -70,7 +71,7 @@ final class ShardRouter<T> {
                             || !RETRIABLE.contains(Errors.forCode(refused.errorCode()))
                             || cluster.image().brokers().singleNode()) {
                         result.completeExceptionally(cause);
-                    } else if (System.nanoTime() - deadlineNanos < 0) {
+                    } else if (Platform.nanoTime() - deadlineNanos < 0) {
                         LATER.execute(() -> attempt(shard, work, result, deadlineNanos));
                     } else {
                         String quorum = cluster.quorum().problem();

@@ -5,11 +5,13 @@ import io.kagami.log.LogMoves;
 import io.kagami.log.LogName;
 import io.kagami.log.StorageFault;
 import io.kagami.log.clean.Pace;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -30,18 +32,13 @@ final class MoveLoop implements AutoCloseable {
     private final Function<LogName, Optional<Movable>> partitions;
     private final Pace pace;
     private final Set<LogName> taken = ConcurrentHashMap.newKeySet();
-    private final ScheduledThreadPoolExecutor thread;
+    private final ScheduledExecutorService thread;
 
     MoveLoop(int number, LogMoves moves, Function<LogName, Optional<Movable>> partitions, Pace pace) {
         this.moves = moves;
         this.partitions = partitions;
         this.pace = pace;
-        this.thread = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread made = new Thread(task, "move-" + number);
-            made.setDaemon(true);
-            return made;
-        });
-        thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        this.thread = Platform.current().newLoop("move-" + number);
     }
 
     /** Takes up a move, unless it has. Any thread. */
@@ -88,12 +85,8 @@ final class MoveLoop implements AutoCloseable {
     @Override
     public void close() {
         thread.shutdown();
-        try {
-            if (!thread.awaitTermination(CLOSE_MS, TimeUnit.MILLISECONDS)) {
-                LOG.warn("a move between data directories does not end");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (!Tasks.awaitTermination(thread, CLOSE_MS)) {
+            LOG.warn("a move between data directories does not end");
         }
     }
 }

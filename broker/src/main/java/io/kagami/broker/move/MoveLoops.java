@@ -4,6 +4,7 @@ import io.kagami.broker.clean.IoPace;
 import io.kagami.broker.partition.Movable;
 import io.kagami.log.LogMoves;
 import io.kagami.log.LogName;
+import io.kagami.protocol.platform.Platform;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -14,7 +15,7 @@ import java.util.function.Function;
 public final class MoveLoops implements AutoCloseable {
     private final LogMoves moves;
     private final Function<LogName, Optional<Movable>> partitions;
-    private final IoPace pace = new IoPace(Double.MAX_VALUE, System::nanoTime);
+    private final IoPace pace = new IoPace(Double.MAX_VALUE, Platform::nanoTime);
     private final Map<Path, MoveLoop> loops = new HashMap<>();
 
     public MoveLoops(LogMoves moves, Function<LogName, Optional<Movable>> partitions) {

@@ -3,6 +3,7 @@ package io.kagami.broker.net;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.codec.FrameDecoder;
 import io.kagami.protocol.codec.ServerCodec;
+import io.kagami.protocol.platform.Platform;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.group.ChannelGroup;
@@ -36,7 +37,7 @@ final class ConnectionPipeline extends ChannelInitializer<Channel> {
     private final ConnectionLimits limits;
     private final BooleanSupplier brokersExpected;
     private final ChannelGroup connections;
-    private final AtomicLong complained = new AtomicLong(System.nanoTime() - COMPLAIN_EVERY_NANOS);
+    private final AtomicLong complained = new AtomicLong(Platform.nanoTime() - COMPLAIN_EVERY_NANOS);
 
     /**
      * @param limits of all listeners together
@@ -122,7 +123,7 @@ final class ConnectionPipeline extends ChannelInitializer<Channel> {
     }
 
     private void complain(Channel channel, String why) {
-        long now = System.nanoTime();
+        long now = Platform.nanoTime();
         long last = complained.get();
         if (now - last >= COMPLAIN_EVERY_NANOS && complained.compareAndSet(last, now)) {
             LOG.warn("refusing a connection of {}: {}", channel.remoteAddress(), why);

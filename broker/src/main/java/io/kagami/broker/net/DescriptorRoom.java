@@ -1,6 +1,7 @@
 package io.kagami.broker.net;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.kagami.protocol.platform.Platform;
 import java.lang.management.ManagementFactory;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -37,8 +38,8 @@ final class DescriptorRoom {
     static DescriptorRoom ofThisProcess() {
         return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
                 ? new DescriptorRoom(
-                        unix.getMaxFileDescriptorCount(), unix::getOpenFileDescriptorCount, System::nanoTime)
-                : new DescriptorRoom(Long.MAX_VALUE, () -> 0, System::nanoTime);
+                        unix.getMaxFileDescriptorCount(), unix::getOpenFileDescriptorCount, Platform::nanoTime)
+                : new DescriptorRoom(Long.MAX_VALUE, () -> 0, Platform::nanoTime);
     }
 
     /** Why a connection that was just accepted can't stay; empty when it can. */

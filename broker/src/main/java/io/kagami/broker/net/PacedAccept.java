@@ -1,5 +1,6 @@
 package io.kagami.broker.net;
 
+import io.kagami.protocol.platform.Platform;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -21,7 +22,7 @@ final class PacedAccept extends ChannelInboundHandlerAdapter {
     private final BooleanSupplier exempt;
     private final DescriptorRoom descriptors;
     private final RequestObserver observer;
-    private long complained = System.nanoTime() - COMPLAIN_EVERY_NANOS;
+    private long complained = Platform.nanoTime() - COMPLAIN_EVERY_NANOS;
     private long refusalTold = complained;
     private int waiting;
 
@@ -39,7 +40,7 @@ final class PacedAccept extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext listener, Object accepted) {
-        long now = System.nanoTime();
+        long now = Platform.nanoTime();
         Optional<String> refusal = descriptors.refusal();
         if (refusal.isPresent()) {
             ((Channel) accepted).unsafe().closeForcibly();

@@ -6,6 +6,7 @@ import io.kagami.protocol.Request;
 import io.kagami.protocol.Response;
 import io.kagami.protocol.codec.MalformedFrame;
 import io.kagami.protocol.codec.SliceRecords;
+import io.kagami.protocol.platform.Platform;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.DecoderException;
@@ -222,7 +223,7 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
         while (!closed && !outstanding.isEmpty() && outstanding.peek().done) {
             Slot slot = outstanding.remove();
             outstandingBytes -= slot.bytes;
-            observer.answered(slot.request.api(), System.nanoTime() - slot.request.arrivalNanos());
+            observer.answered(slot.request.api(), Platform.nanoTime() - slot.request.arrivalNanos());
             if (slot.answer != null) {
                 observer.response(slot.request.api(), slot.answer);
             }

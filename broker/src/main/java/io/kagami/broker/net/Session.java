@@ -1,6 +1,7 @@
 package io.kagami.broker.net;
 
 import io.kagami.broker.core.security.Access;
+import io.kagami.protocol.platform.Platform;
 import java.net.InetSocketAddress;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -152,7 +153,7 @@ public final class Session {
     /** Holds back the connection's next request for at least this long. */
     public synchronized void throttle(int ms) {
         long nanos = Math.max(throttleNanos(), TimeUnit.MILLISECONDS.toNanos(ms));
-        throttledUntilNanos = System.nanoTime() + nanos;
+        throttledUntilNanos = Platform.nanoTime() + nanos;
         throttled = true;
     }
 
@@ -162,7 +163,7 @@ public final class Session {
             return 0;
         }
         synchronized (this) {
-            long remaining = Math.max(0, throttledUntilNanos - System.nanoTime());
+            long remaining = Math.max(0, throttledUntilNanos - Platform.nanoTime());
             throttled = remaining > 0;
             return remaining;
         }

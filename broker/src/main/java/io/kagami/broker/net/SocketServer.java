@@ -2,6 +2,7 @@ package io.kagami.broker.net;
 
 import io.kagami.protocol.Request;
 import io.kagami.protocol.Transports;
+import io.kagami.protocol.platform.Platform;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -78,7 +79,7 @@ public final class SocketServer implements AutoCloseable {
         this.accept = Transports.newGroup(1, name + "-accept");
         this.threads = threads;
         this.loops = loops;
-        this.io = Transports.newGroup(loops, name + "-io", () -> this.threads);
+        this.io = Platform.current().newEventLoops(name + "-io", loops, () -> this.threads);
     }
 
     /** A server with one I/O thread, to which the limits of client connections do not apply. */

@@ -1,10 +1,10 @@
 package io.kagami.broker.partition;
 
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import java.util.Optional;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -21,15 +21,16 @@ final class PartitionLoop implements AutoCloseable {
     static final int TASKS_MAX = 1_000_000;
 
     private static final long CLOSE_TASK_MS_MAX = 10_000;
+    private static final long CLOSE_POLL_MS = 1_000;
     private static final long NOT_BUSY = Long.MIN_VALUE;
 
-    /** At most one turn per partition. */
-    private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>(TASKS_MAX);
+    /** Turns that are queued or running; at most one per partition. */
+    private final AtomicInteger turns = new AtomicInteger();
 
     private final AtomicInteger admitted = new AtomicInteger();
     private final AtomicInteger clientTasks = new AtomicInteger();
-    private final CountDownLatch ended = new CountDownLatch(1);
-    private final Thread thread;
+    private final String name;
+    private final ExecutorService thread;
     private final Executor watched;
     private final BiConsumer<String, Throwable> fatal;
     private volatile boolean closing;
@@ -39,16 +40,14 @@ final class PartitionLoop implements AutoCloseable {
     PartitionLoop(String name, Executor watched, BiConsumer<String, Throwable> fatal) {
         this.watched = watched;
         this.fatal = fatal;
-        this.thread = new Thread(this::run, name);
-        thread.setDaemon(true);
-        thread.start();
+        this.name = name;
+        this.thread = Platform.current().newPool(name, 1);
     }
 
     /** Counts the task as queued until the returned wrapper runs. */
     Runnable admit(Runnable task) {
         if (closing || admitted.get() >= TASKS_MAX) {
-            throw new RejectedExecutionException(
-                    thread.getName() + (closing ? " is closed" : " has too many queued tasks"));
+            throw new RejectedExecutionException(name + (closing ? " is closed" : " has too many queued tasks"));
         }
         return counted(admitted, task);
     }
@@ -69,7 +68,8 @@ final class PartitionLoop implements AutoCloseable {
     }
 
     void schedule(Runnable turn) {
-        tasks.add(turn);
+        turns.incrementAndGet();
+        thread.execute(() -> run(turn));
     }
 
     int queued() {
@@ -79,33 +79,20 @@ final class PartitionLoop implements AutoCloseable {
     /** How long the current task has been running, or 0. */
     long busyMs() {
         long since = busySinceNanos;
-        return since == NOT_BUSY ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since);
+        return since == NOT_BUSY ? 0 : TimeUnit.NANOSECONDS.toMillis(Platform.nanoTime() - since);
     }
 
-    private void run() {
-        try {
-            while (!closing || !tasks.isEmpty()) {
-                Runnable task = tasks.poll(closing ? 0 : 1, TimeUnit.SECONDS);
-                if (task != null) {
-                    runOne(task);
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            fatal.accept(thread.getName() + " was interrupted", e);
-        } finally {
-            ended.countDown();
-        }
-    }
-
-    private void runOne(Runnable task) {
-        busySinceNanos = System.nanoTime();
+    private void run(Runnable task) {
+        busySinceNanos = Platform.nanoTime();
         try {
             watched.execute(task);
         } catch (RuntimeException | Error e) {
-            fatal.accept(thread.getName() + " met a broken invariant", e);
+            fatal.accept(name + " met a broken invariant", e);
         } finally {
             busySinceNanos = NOT_BUSY;
+            if (turns.decrementAndGet() == 0 && closing) {
+                thread.shutdown();
+            }
         }
     }
 
@@ -113,18 +100,16 @@ final class PartitionLoop implements AutoCloseable {
     @Override
     public void close() {
         closing = true;
-        tasks.offer(() -> {});
-        try {
-            while (!ended.await(1, TimeUnit.SECONDS)) {
-                if (busyMs() > CLOSE_TASK_MS_MAX) {
-                    fatal.accept(
-                            thread.getName() + " does not end",
-                            new IllegalStateException("one task has run for " + busyMs() + " ms"));
-                    return;
-                }
+        if (turns.get() == 0) {
+            thread.shutdown();
+        }
+        while (!Tasks.awaitTermination(thread, CLOSE_POLL_MS)
+                && !Thread.currentThread().isInterrupted()) {
+            if (busyMs() > CLOSE_TASK_MS_MAX) {
+                fatal.accept(
+                        name + " does not end", new IllegalStateException("one task has run for " + busyMs() + " ms"));
+                return;
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.kagami.broker.partition;
 
 import io.kagami.log.disk.DiskWatch;
+import io.kagami.protocol.platform.Platform;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -23,7 +24,7 @@ public final class PartitionLoops implements AutoCloseable {
 
     /** @param fatal called when a task has thrown; expected to stop the process */
     public PartitionLoops(int loopsPerDirectory, BiConsumer<String, Throwable> fatal) {
-        this(loopsPerDirectory, new DiskWatch(List.of(), System::nanoTime), fatal);
+        this(loopsPerDirectory, new DiskWatch(List.of(), Platform::nanoTime), fatal);
     }
 
     /** @param watch sees the tasks, which can block in a mapped index */

@@ -69,8 +69,12 @@ final class PartitionQueue implements Executor {
     /** Queues a client's task. Returns false if the loop has too many or is closed. */
     boolean offer(Runnable task) {
         Optional<Runnable> admitted = loop.admitClient(task);
-        admitted.ifPresent(this::enqueue);
-        return admitted.isPresent();
+        try {
+            admitted.ifPresent(this::enqueue);
+            return admitted.isPresent();
+        } catch (RejectedExecutionException closedMeanwhile) {
+            return false;
+        }
     }
 
     private void enqueue(Runnable task) {

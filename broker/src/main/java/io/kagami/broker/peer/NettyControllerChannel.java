@@ -5,6 +5,7 @@ import io.kagami.protocol.client.AdvertisedHosts;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.HostPort;
 import io.kagami.protocol.client.NettyConnection;
+import io.kagami.protocol.platform.Platform;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +37,7 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
     private final ClientOptions requestOptions;
     private final Supplier<String> clusterId;
     private final LazyEventLoops loops = new LazyEventLoops(1, "controller-client");
-    private final PeerProblems problems = new PeerProblems(System::nanoTime);
+    private final PeerProblems problems = new PeerProblems(Platform::nanoTime);
     private final Map<Route, MessageSender> senders = new ConcurrentHashMap<>();
     private final Map<Kind, Consumer<byte[]>> receivers = new ConcurrentHashMap<>();
 

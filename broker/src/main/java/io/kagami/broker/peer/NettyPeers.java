@@ -10,6 +10,7 @@ import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.NettyConnection;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.platform.Platform;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +44,7 @@ final class NettyPeers implements Peers, AutoCloseable {
     private final Supplier<Brokers> brokers;
     private final LongSupplier recoveryIndex;
     private final LazyEventLoops loops =
-            new LazyEventLoops(Math.min(THREADS_MAX, Runtime.getRuntime().availableProcessors()), "peer-client");
+            new LazyEventLoops(Math.min(THREADS_MAX, Platform.current().processors()), "peer-client");
     private final Map<Route, SharedConnection> shared = new ConcurrentHashMap<>();
 
     NettyPeers(

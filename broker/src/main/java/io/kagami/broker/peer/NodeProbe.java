@@ -8,6 +8,7 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.security.SecurityFault;
 import java.util.Collection;
 import java.util.List;
@@ -54,13 +55,15 @@ public final class NodeProbe {
                 settings.controllerLogin());
         try (NettyControllerChannel channel = new NettyControllerChannel(settings, () -> clusterId)) {
             List<CompletableFuture<Result>> results = addresses.stream()
-                    .map(address -> channel.request(
-                                    address,
-                                    PrivateMessages.request(
-                                            PrivateApi.NODE_MESSAGES,
-                                            new NodeMessagesRequest(clusterId, Kind.RAFT.code(), List.of())))
-                            .toCompletableFuture()
-                            .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    .map(address -> Tasks.orTimeout(
+                                    channel.request(
+                                                    address,
+                                                    PrivateMessages.request(
+                                                            PrivateApi.NODE_MESSAGES,
+                                                            new NodeMessagesRequest(
+                                                                    clusterId, Kind.RAFT.code(), List.of())))
+                                            .toCompletableFuture(),
+                                    TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS))
                             .handle((response, failure) ->
                                     failure == null ? responded(address, response) : failed(address, failure)))
                     .toList();

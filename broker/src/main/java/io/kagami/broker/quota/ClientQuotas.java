@@ -6,6 +6,7 @@ import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.core.security.QuotaType;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.platform.Platform;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.EnumMap;
@@ -28,7 +29,7 @@ public final class ClientQuotas implements Handler {
     private final Map<QuotaType, Counter> throttleSeconds = new EnumMap<>(QuotaType.class);
 
     public ClientQuotas(Handler next, Supplier<SecurityState> state, MeterRegistry registry) {
-        this(next, state, registry, System::nanoTime);
+        this(next, state, registry, Platform::nanoTime);
     }
 
     ClientQuotas(Handler next, Supplier<SecurityState> state, MeterRegistry registry, LongSupplier nanos) {

@@ -15,6 +15,7 @@ import io.kagami.broker.peer.NodeProbe;
 import io.kagami.broker.peer.NodeProbe.Outcome;
 import io.kagami.broker.replication.StampFile;
 import io.kagami.log.disk.FileDisk;
+import io.kagami.protocol.platform.Platform;
 import io.kagami.raft.StoreFault;
 import io.kagami.raft.core.Member;
 import io.kagami.raft.core.Membership;
@@ -22,7 +23,6 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -88,7 +88,7 @@ public final class RecoverCommand {
         }
         try {
             return new Arguments(
-                    Path.of(options.matchedOptionValue("--config", "")),
+                    Platform.current().path(options.matchedOptionValue("--config", "")),
                     options.matchedOptionValue("--survivors", List.<String>of()).stream()
                             .flatMap(ids -> Arrays.stream(ids.split(",", -1)))
                             .map(id -> Integer.valueOf(id.strip()))
@@ -129,7 +129,7 @@ public final class RecoverCommand {
             out.println("Nothing has been changed. To recover, run the command again with --yes.");
             return;
         }
-        metadata.commit(founders, recovery, InstantSource.system().millis());
+        metadata.commit(founders, recovery, Platform.current().wallClock().millis());
         out.println("Recovered. Start this node with: " + start);
         if (survivors.size() > 1) {
             out.println("Then start the other survivors. A partition has no leader until its replicas have started.");

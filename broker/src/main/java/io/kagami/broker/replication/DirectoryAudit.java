@@ -13,6 +13,7 @@ import io.kagami.log.LogDirectory;
 import io.kagami.log.LogName;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.disk.FileReason;
+import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -171,7 +172,8 @@ final class DirectoryAudit {
     private void stamp(Map<Path, Optional<DirectoryStamp>> directories, Map<Uuid, Long> unseen, long metadataIndex) {
         Map<Uuid, Long> stamps = new HashMap<>();
         directories.forEach((directory, before) -> {
-            DirectoryStamp next = before.orElseGet(() -> new DirectoryStamp(Uuid.randomUuid(), 0))
+            DirectoryStamp next = before.orElseGet(
+                            () -> new DirectoryStamp(Platform.current().randomUuid(), 0))
                     .next(metadataIndex);
             Optional<DirectoryStamp> now = write(directory, next) ? Optional.of(next) : before;
             accepted.put(directory, now);

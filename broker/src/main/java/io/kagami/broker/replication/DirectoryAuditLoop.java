@@ -6,14 +6,16 @@ import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.partition.DirectoryEvidence;
 import io.kagami.log.LogDirectory;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
@@ -31,14 +33,7 @@ public final class DirectoryAuditLoop implements DirectoryEvidence, AutoCloseabl
     private final RaftCluster cluster;
     private final DirectoryAudit audit;
     private final BiConsumer<String, Throwable> fatal;
-    private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-                Thread made = new Thread(task, "directory-audit");
-                made.setDaemon(true);
-                return made;
-            },
-            new ThreadPoolExecutor.DiscardPolicy());
+    private final ScheduledExecutorService thread = Platform.current().newLoop("directory-audit");
     /** The stamp that has not begun yet, which further requests share; null if there is none. */
     private CompletableFuture<Set<Path>> queuedStamp;
 
@@ -87,7 +82,7 @@ public final class DirectoryAuditLoop implements DirectoryEvidence, AutoCloseabl
 
     private CompletableFuture<Set<Path>> submit(Supplier<Set<Path>> task) {
         CompletableFuture<Set<Path>> done = new CompletableFuture<>();
-        thread.execute(() -> {
+        Runnable guarded = () -> {
             try {
                 done.complete(task.get());
             } catch (RuntimeException | Error e) {
@@ -96,7 +91,12 @@ public final class DirectoryAuditLoop implements DirectoryEvidence, AutoCloseabl
                     fatal.accept("The audit of the log directories met a broken invariant", e);
                 }
             }
-        });
+        };
+        try {
+            thread.execute(guarded);
+        } catch (RejectedExecutionException e) {
+            done.completeExceptionally(e);
+        }
         return done;
     }
 
@@ -126,12 +126,8 @@ public final class DirectoryAuditLoop implements DirectoryEvidence, AutoCloseabl
     @Override
     public void close() {
         thread.shutdownNow();
-        try {
-            if (!thread.awaitTermination(CLOSE_MS, TimeUnit.MILLISECONDS)) {
-                LOG.warn("The audit of the log directories is still waiting for a disk");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (!Tasks.awaitTermination(thread, CLOSE_MS)) {
+            LOG.warn("The audit of the log directories is still waiting for a disk");
         }
     }
 }

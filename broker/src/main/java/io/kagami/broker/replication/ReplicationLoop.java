@@ -21,6 +21,8 @@ import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.peer.ControllerChannel.Kind;
 import io.kagami.log.LogView;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.raft.Quorum;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
@@ -29,8 +31,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -62,7 +64,7 @@ public final class ReplicationLoop implements AutoCloseable {
     private final LongSupplier nowMs;
     private final BiConsumer<String, Throwable> fatal;
     private final Controller controller;
-    private final ScheduledThreadPoolExecutor thread;
+    private final ScheduledExecutorService thread;
     private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
     private final AtomicBoolean reportQueued = new AtomicBoolean();
     private final AtomicBoolean followQueued = new AtomicBoolean();
@@ -95,14 +97,7 @@ public final class ReplicationLoop implements AutoCloseable {
         this.nowMs = nowMs;
         this.fatal = fatal;
         this.controller = new Controller(cluster, config);
-        this.thread = new ScheduledThreadPoolExecutor(
-                1,
-                task -> {
-                    Thread made = new Thread(task, "replication-loop");
-                    made.setDaemon(true);
-                    return made;
-                },
-                new ThreadPoolExecutor.DiscardPolicy());
+        this.thread = Platform.current().newLoop("replication-loop");
         network.channel().receive(Kind.HEARTBEAT, this::onHeartbeat);
         schedule(this::tick, 0);
     }
@@ -138,16 +133,18 @@ public final class ReplicationLoop implements AutoCloseable {
     }
 
     private void schedule(Runnable task, long delayMs) {
-        thread.schedule(
-                () -> {
-                    try {
-                        task.run();
-                    } catch (RuntimeException | Error e) {
-                        fatal.accept("The replication loop met a broken invariant", e);
-                    }
-                },
-                delayMs,
-                TimeUnit.MILLISECONDS);
+        Runnable guarded = () -> {
+            try {
+                task.run();
+            } catch (RuntimeException | Error e) {
+                fatal.accept("The replication loop met a broken invariant", e);
+            }
+        };
+        try {
+            thread.schedule(guarded, delayMs, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("Dropping a task of the replication loop: this node is shutting down");
+        }
     }
 
     private void onBrokersChanged(ClusterImage image) {
@@ -400,12 +397,8 @@ public final class ReplicationLoop implements AutoCloseable {
     @Override
     public void close() {
         thread.shutdownNow();
-        try {
-            if (thread.awaitTermination(HAND_OVER_MS, TimeUnit.MILLISECONDS) && fetchers != null) {
-                fetchers.follow(List.of());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (Tasks.awaitTermination(thread, HAND_OVER_MS) && fetchers != null) {
+            fetchers.follow(List.of());
         }
     }
 }

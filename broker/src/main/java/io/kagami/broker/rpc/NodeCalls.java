@@ -15,6 +15,8 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.BufferUnderflowException;
@@ -24,8 +26,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -57,7 +57,8 @@ public final class NodeCalls {
     private final Map<Integer, Outbox> outboxes = new ConcurrentHashMap<>();
     private final Map<Long, Waiting> waiting = new ConcurrentHashMap<>();
     /** Starts at random, so that a result for the previous process matches no call. */
-    private final AtomicLong lastId = new AtomicLong(ThreadLocalRandom.current().nextLong());
+    private final AtomicLong lastId =
+            new AtomicLong(Platform.current().newRandom().nextLong());
 
     public NodeCalls(Cluster cluster, Peers peers) {
         this.cluster = cluster;
@@ -91,7 +92,7 @@ public final class NodeCalls {
         }
         CompletableFuture<Object> outcome = new CompletableFuture<>();
         waiting.put(id, new Waiting(node, procedure, outcome));
-        outcome.orTimeout(timeoutMs, TimeUnit.MILLISECONDS).whenComplete((value, failure) -> waiting.remove(id));
+        Tasks.orTimeout(outcome, timeoutMs).whenComplete((value, failure) -> waiting.remove(id));
         outbox(node).send(out.toBytes(), outcome);
         return outcome.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                 failure instanceof TimeoutException ? unknownOutcome(node, "does not respond") : failure));

@@ -1,5 +1,6 @@
 package io.kagami.broker.time;
 
+import io.kagami.protocol.platform.Platform;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -14,8 +15,8 @@ import java.util.function.LongSupplier;
 public record Clocks(InstantSource wall, InstantSource settled, LongSupplier awakeNanos) {
     /** For a process that never stands still, on a machine whose clock is right. */
     public static Clocks of(InstantSource wall) {
-        long originNanos = System.nanoTime(); // it may overflow
-        return new Clocks(wall, wall, () -> System.nanoTime() - originNanos);
+        long originNanos = Platform.nanoTime(); // it may overflow
+        return new Clocks(wall, wall, () -> Platform.nanoTime() - originNanos);
     }
 
     /** Milliseconds from an origin of their own. */

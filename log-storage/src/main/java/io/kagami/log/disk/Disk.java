@@ -43,6 +43,10 @@ public interface Disk {
     /** The whole file; an {@link IOException} when it is larger than {@code bytesMax}. */
     byte[] readAll(Path file, int bytesMax) throws IOException;
 
+    default DiskThreads threads() {
+        return DiskThreads.SYSTEM;
+    }
+
     /** The free space of a log directory. */
     default DiskSpace space(Path directory) {
         return DiskSpace.UNLIMITED;

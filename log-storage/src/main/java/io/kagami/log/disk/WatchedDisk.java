@@ -78,6 +78,11 @@ public final class WatchedDisk implements Disk {
     }
 
     @Override
+    public DiskThreads threads() {
+        return disk.threads();
+    }
+
+    @Override
     public double crowding() {
         return disk.crowding();
     }

@@ -31,6 +31,7 @@ import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.NettyClusterClient;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.security.ClientSecurity;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
@@ -358,9 +359,7 @@ public final class RunningMirrors implements MirrorEngine {
             ending = List.copyOf(mirrors.values());
         }
         for (Entry entry : ending) {
-            end(entry)
-                    .completeOnTimeout(null, CLOSE_WAIT_MS, TimeUnit.MILLISECONDS)
-                    .join();
+            Tasks.completeOnTimeout(end(entry), null, CLOSE_WAIT_MS).join();
             entry.loop().close();
         }
         group.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(5, TimeUnit.SECONDS);

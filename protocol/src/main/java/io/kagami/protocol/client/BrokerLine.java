@@ -1,7 +1,7 @@
 package io.kagami.protocol.client;
 
+import io.kagami.protocol.platform.Platform;
 import io.netty.channel.EventLoopGroup;
-import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +15,7 @@ final class BrokerLine {
     private final ClientOptions options;
     private final EventLoopGroup group;
     private final HostAddresses addresses = new HostAddresses();
-    private final Backoff backoff = new Backoff(new SplittableRandom());
+    private final Backoff backoff = new Backoff(Platform.current().newRandom());
     private CompletableFuture<NettyConnection> shared;
     private boolean closed;
 
@@ -49,7 +49,7 @@ final class BrokerLine {
     }
 
     long waitNanos() {
-        return backoff.waitNanos(System.nanoTime());
+        return backoff.waitNanos(Platform.nanoTime());
     }
 
     /** A connection of the caller's own. */
@@ -68,7 +68,7 @@ final class BrokerLine {
         return pause.thenCompose(ready -> new Connecting(options, node, group, addresses).start())
                 .whenComplete((connection, error) -> {
                     if (error != null) {
-                        backoff.failed(System.nanoTime());
+                        backoff.failed(Platform.nanoTime());
                     } else {
                         opened(connection);
                     }
@@ -76,10 +76,10 @@ final class BrokerLine {
     }
 
     private void opened(NettyConnection connection) {
-        long since = System.nanoTime();
+        long since = Platform.nanoTime();
         connection.closed().thenAccept(reason -> {
-            if (!connection.released() && System.nanoTime() - since < STABLE_NANOS) {
-                backoff.failed(System.nanoTime());
+            if (!connection.released() && Platform.nanoTime() - since < STABLE_NANOS) {
+                backoff.failed(Platform.nanoTime());
             } else {
                 backoff.succeeded();
             }

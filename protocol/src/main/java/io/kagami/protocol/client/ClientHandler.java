@@ -6,6 +6,7 @@ import io.kagami.protocol.codec.ByteBufReadable;
 import io.kagami.protocol.codec.FrameCheck;
 import io.kagami.protocol.codec.MalformedFrame;
 import io.kagami.protocol.codec.Parts;
+import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.security.ChannelSecurity;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -48,7 +49,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
     private final ArrayDeque<InFlight> inFlight = new ArrayDeque<>();
     private final CompletableFuture<ConnectionClosed> closed = new CompletableFuture<>();
     private Channel channel;
-    private long lastUseNanos = System.nanoTime();
+    private long lastUseNanos = Platform.nanoTime();
     private ScheduledFuture<?> tick;
     private String reason;
     private Throwable cause;
@@ -105,7 +106,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
                             authenticator = lifetimeMs > 0 ? sasl : null;
                             long usableMs = Math.max(
                                     SESSION_MS_MIN, Math.min(SESSION_MS_MAX, (long) (lifetimeMs * SESSION_USED)));
-                            reauthenticateAtNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(usableMs);
+                            reauthenticateAtNanos = Platform.nanoTime() + TimeUnit.MILLISECONDS.toNanos(usableMs);
                             reauthenticating = false;
                             while (!held.isEmpty()) {
                                 Held next = held.remove();
@@ -135,7 +136,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
                 correlationId,
                 apiKey,
                 version,
-                System.nanoTime() + timeout(apiKey).toNanos(),
+                Platform.nanoTime() + timeout(apiKey).toNanos(),
                 future);
         if (channel.eventLoop().inEventLoop()) {
             write(entry, parts);
@@ -164,7 +165,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
                             NettyConnection.IN_FLIGHT_MAX + " requests to " + node + " are already in flight"));
             return;
         }
-        if (sasl || authenticator == null || System.nanoTime() - reauthenticateAtNanos < 0) {
+        if (sasl || authenticator == null || Platform.nanoTime() - reauthenticateAtNanos < 0) {
             transmit(entry, parts);
             return;
         }
@@ -207,7 +208,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
         inFlight.remove();
         served |= versionsReceived && !isSasl(entry.apiKey()) && !NettyConnection.isApiVersions(entry.apiKey());
         versionsReceived = true;
-        lastUseNanos = System.nanoTime();
+        lastUseNanos = Platform.nanoTime();
         if (!entry.future().complete(reply)) {
             // the caller gave up
             reply.close();
@@ -257,16 +258,16 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
 
     private void checkTimeouts() {
         InFlight first = inFlight.peek();
-        if (first != null && System.nanoTime() - first.deadlineNanos() >= 0) {
+        if (first != null && Platform.nanoTime() - first.deadlineNanos() >= 0) {
             close(
                     "no response to " + Messages.nameOf(first.apiKey()) + " within "
                             + timeout(first.apiKey()).toMillis() + " ms: timed out; " + ConnectionFaults.TIMEOUT_REMEDY,
                     null);
         } else if (!held.isEmpty()) {
-            if (System.nanoTime() - held.peek().entry().deadlineNanos() >= 0) {
+            if (Platform.nanoTime() - held.peek().entry().deadlineNanos() >= 0) {
                 close("SASL re-authentication timed out after " + requestTimeout.toMillis() + " ms", null);
             }
-        } else if (first == null && idle.toMillis() > 0 && System.nanoTime() - lastUseNanos >= idle.toNanos()) {
+        } else if (first == null && idle.toMillis() > 0 && Platform.nanoTime() - lastUseNanos >= idle.toNanos()) {
             release("idle for " + idle.toMillis() + " ms");
         }
     }

@@ -5,6 +5,7 @@ import io.kagami.protocol.ApiVersionsAnswer;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.codec.FrameDecoder;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.security.ChannelSecurity;
 import io.kagami.protocol.security.SecurityFault;
 import io.netty.bootstrap.Bootstrap;
@@ -63,7 +64,7 @@ final class Connecting {
     /** Per event loop; enough for the responses that a catch-up has in flight. */
     private static final int FRAMES_REUSED = 32;
 
-    private static final Executor BLOCKING = Transports.blocking("connect");
+    private static final Executor BLOCKING = Tasks.blocking("connect");
 
     /** Read size with TLS, where frames cannot be received in place. */
     private static final int TLS_READ_BYTES_MAX = 256 << 10;

@@ -6,6 +6,7 @@ import io.kagami.protocol.Messages;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.Response;
 import io.kagami.protocol.Transports;
+import io.kagami.protocol.platform.Platform;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -39,7 +40,7 @@ public final class ServerCodec extends ChannelDuplexHandler {
                 frame.release();
                 return;
             }
-            request = decode(frame, System.nanoTime());
+            request = decode(frame, Platform.nanoTime());
         } catch (MalformedFrame e) {
             frame.release();
             close(ctx, e.getMessage());

@@ -1,6 +1,6 @@
 package io.kagami.protocol.security;
 
-import io.kagami.protocol.Transports;
+import io.kagami.protocol.platform.Tasks;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +15,7 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 public final class ClientSecurity {
     public static final ClientSecurity PLAINTEXT = new ClientSecurity(null, null, Optional::empty);
 
-    static final Executor BLOCKING = Transports.blocking("sasl");
+    static final Executor BLOCKING = Tasks.blocking("sasl");
 
     /** {@code tls} and {@code login} are null if the protocol does not use them. */
     private record Loaded(SecuritySettings settings, TlsContext tls, SaslLogin login) {}

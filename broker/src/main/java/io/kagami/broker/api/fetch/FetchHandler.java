@@ -15,6 +15,7 @@ import io.kagami.broker.replication.ReplicationThrottle;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.codec.SliceRecords;
+import io.kagami.protocol.platform.Platform;
 import io.netty.util.Timeout;
 import io.netty.util.Timer;
 import java.time.InstantSource;
@@ -23,7 +24,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -97,7 +97,8 @@ public final class FetchHandler implements Handler {
             ReplicationThrottle throttle) {
         this.throttle = throttle;
         this.reader = new FetchReader(partitions);
-        this.sessions = new FetchSessions(sessionSlots, clock, new Random());
+        this.sessions =
+                new FetchSessions(sessionSlots, clock, Platform.current().newRandom());
         this.timer = timer;
         this.bytesMax = bytesMax;
         this.here = here;

@@ -11,11 +11,11 @@ import io.kagami.broker.net.Session;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.platform.Platform;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
@@ -41,7 +41,7 @@ public final class ConsumerGroupHandler {
                 request.version(),
                 clientId == null ? "" : clientId,
                 String.valueOf(session.peer().getAddress()),
-                Uuid.randomUuid().toString(),
+                Platform.current().randomUuid().toString(),
                 topic -> session.access().allows(AclOperation.DESCRIBE, AclResource.TOPIC, topic));
         return CoordinatorResponses.orElse(
                 atShard(

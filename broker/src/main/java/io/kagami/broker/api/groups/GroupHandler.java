@@ -5,13 +5,14 @@ import io.kagami.broker.api.Repeats;
 import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.coordinator.ShardHost;
 import io.kagami.broker.coordinator.ShardUnavailable;
+import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.platform.Platform;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -61,7 +62,11 @@ public final class GroupHandler {
                 request.header().clientId() == null ? "" : request.header().clientId();
         String host = String.valueOf(session.peer().getAddress());
         GroupShard.Join join = new GroupShard.Join(
-                body, request.version(), clientId, host, UUID.randomUUID().toString());
+                body,
+                request.version(),
+                clientId,
+                host,
+                Uuids.toJava(Platform.current().randomUuid()).toString());
         return CoordinatorResponses.orElse(
                 atShard(
                                 body.groupId(),

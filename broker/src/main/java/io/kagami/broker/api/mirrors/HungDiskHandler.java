@@ -21,6 +21,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -30,7 +31,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -82,7 +82,7 @@ public final class HungDiskHandler implements Handler {
      */
     public static Map<Short, Handler> around(
             Map<Short, Handler> handlers, int nodeId, IntPredicate active, HungDisks disks) {
-        Executor later = CompletableFuture.delayedExecutor(POLL_MS, TimeUnit.MILLISECONDS, Runnable::run);
+        Executor later = Tasks.delayed(POLL_MS);
         Map<Short, Handler> wrapped = new HashMap<>(handlers);
         COMMANDS.forEach(api ->
                 wrapped.put(api.key(), new HungDiskHandler(handlers.get(api.key()), nodeId, active, disks, later)));

@@ -1,26 +1,15 @@
 package io.kagami.broker.mirror.verify;
 
+import io.kagami.protocol.platform.Platform;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ExecutorService;
 
 /** The threads {@code verify}, which read and compare batches so that no partition or mirror waits for that. They end when they are idle. */
 final class VerifyLoop implements Executor, AutoCloseable {
     private static final int THREADS = 2;
-    private static final int IDLE_S = 30;
 
     /** Holds one task for each step that {@link RecordVerifier} has admitted on any broker. */
-    private final ThreadPoolExecutor threads =
-            new ThreadPoolExecutor(THREADS, THREADS, IDLE_S, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                Thread thread = new Thread(task, "verify");
-                thread.setDaemon(true);
-                return thread;
-            });
-
-    VerifyLoop() {
-        threads.allowCoreThreadTimeOut(true);
-    }
+    private final ExecutorService threads = Platform.current().newPool("verify", THREADS);
 
     @Override
     public void execute(Runnable task) {
