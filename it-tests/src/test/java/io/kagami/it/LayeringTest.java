@@ -175,10 +175,10 @@ class LayeringTest {
     }
 
     @Test
-    void chronicleIsSeenByMappedTableOnly() {
+    void chronicleIsSeenByFileMappingOnly() {
         noClasses()
-                .that(describe("are not MappedTable", c -> !c.getFullName()
-                        .matches("io\\.kagami\\.log\\.index\\.MappedTable(\\$.*)?")))
+                .that(describe("are not FileMapping", c -> !c.getFullName()
+                        .matches("io\\.kagami\\.log\\.disk\\.FileMapping(\\$.*)?")))
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("net.openhft..")

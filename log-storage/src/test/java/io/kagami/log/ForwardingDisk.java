@@ -3,6 +3,7 @@ package io.kagami.log;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.FileDisk;
+import io.kagami.log.disk.Mapping;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -16,6 +17,11 @@ class ForwardingDisk implements Disk {
     @Override
     public DiskFile open(Path file) throws IOException {
         return real.open(file);
+    }
+
+    @Override
+    public Mapping map(Path file, long bytes, boolean writable) throws IOException {
+        return real.map(file, bytes, writable);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.kagami.log;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.FileDisk;
+import io.kagami.log.disk.Mapping;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -191,6 +192,11 @@ final class SimDisk implements Disk {
             rename(new NameChange(file.getParent(), null, file, new Inode()));
         }
         return new SimFile(real.open(file), names.get(file));
+    }
+
+    @Override
+    public Mapping map(Path file, long bytes, boolean writable) throws IOException {
+        return real.map(file, bytes, writable);
     }
 
     @Override

@@ -9,6 +9,12 @@ public interface Disk {
     /** Opens for reading and writing; an absent file is created. */
     DiskFile open(Path file) throws IOException;
 
+    /** Maps the first bytes of a file that exists; a shorter file is extended with a hole. The mapping keeps no descriptor. */
+    Mapping map(Path file, long bytes, boolean writable) throws IOException;
+
+    /** Loads what {@link #map} needs and cannot load any more once the JVM is stopping. */
+    default void prepareToMap() {}
+
     boolean exists(Path path);
 
     /** Bytes of a file that exists. */

@@ -83,6 +83,16 @@ public final class FileDisk implements Disk {
     }
 
     @Override
+    public Mapping map(Path file, long bytes, boolean writable) throws IOException {
+        return new FileMapping(file, bytes, writable);
+    }
+
+    @Override
+    public void prepareToMap() {
+        FileMapping.load();
+    }
+
+    @Override
     public boolean exists(Path path) {
         return Files.exists(path);
     }

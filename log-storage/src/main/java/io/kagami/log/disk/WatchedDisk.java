@@ -33,6 +33,16 @@ public final class WatchedDisk implements Disk {
     }
 
     @Override
+    public Mapping map(Path file, long bytes, boolean writable) throws IOException {
+        return watch.call("mmap", file, () -> disk.map(file, bytes, writable));
+    }
+
+    @Override
+    public void prepareToMap() {
+        disk.prepareToMap();
+    }
+
+    @Override
     public boolean exists(Path path) {
         return watch.call("stat", path, () -> disk.exists(path));
     }

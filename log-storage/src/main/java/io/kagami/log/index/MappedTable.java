@@ -2,16 +2,11 @@ package io.kagami.log.index;
 
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
+import io.kagami.log.disk.Mapping;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.Path;
-import net.openhft.chronicle.bytes.PointerBytesStore;
-import net.openhft.chronicle.core.OS;
-import net.openhft.chronicle.core.io.BackgroundResourceReleaser;
 
 /**
  * Fixed-width big-endian entries in a mapped file. One writer appends; any thread reads entries below {@link #count()}, which is
@@ -24,20 +19,12 @@ import net.openhft.chronicle.core.io.BackgroundResourceReleaser;
  */
 public final class MappedTable implements Closeable {
     private static final int FILL_BYTES = 4096;
-    private static final boolean SWAP = ByteOrder.nativeOrder() == ByteOrder.LITTLE_ENDIAN;
-
-    static {
-        // its class registers a shutdown hook when it is first used; that is refused while the JVM stops, when tables
-        // are closed
-        BackgroundResourceReleaser.releasePendingResources();
-    }
 
     private final Disk disk;
     private volatile Path path;
     private final int entryBytes;
     private final int entriesMax;
-    private long address;
-    private volatile PointerBytesStore store;
+    private volatile Mapping store;
     private volatile int count;
     private long filledBytes;
 
@@ -55,6 +42,7 @@ public final class MappedTable implements Closeable {
      * @param growing whether entries will be appended
      */
     static MappedTable open(Disk disk, Path path, int entryBytes, int entriesMax, boolean growing) throws IOException {
+        disk.prepareToMap();
         int existing;
         long size;
         try (DiskFile file = disk.open(path)) {
@@ -115,19 +103,7 @@ public final class MappedTable implements Closeable {
 
     /** The mapping stays without the file, so that a segment keeps one descriptor, not three. */
     private void map(boolean growing) throws IOException {
-        long bytes = capacity();
-        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), growing ? "rw" : "r")) {
-            if (file.length() < bytes) {
-                file.setLength(bytes);
-            }
-            MapMode mode = growing ? MapMode.READ_WRITE : MapMode.READ_ONLY;
-            address = OS.map(file.getChannel(), mode, 0, bytes);
-        }
-        PointerBytesStore whole = new PointerBytesStore();
-        // readers come from many threads; the lease of the segment orders them against release
-        whole.singleThreadedCheckDisabled(true);
-        whole.set(address, bytes);
-        store = whole;
+        store = disk.map(path, capacity(), growing);
     }
 
     /** Bytes of the whole mapping. */
@@ -179,11 +155,11 @@ public final class MappedTable implements Closeable {
     }
 
     void putInt(int fieldAt, int value) {
-        store.writeInt((long) count * entryBytes + fieldAt, SWAP ? Integer.reverseBytes(value) : value);
+        store.writeInt((long) count * entryBytes + fieldAt, value);
     }
 
     void putLong(int fieldAt, long value) {
-        store.writeLong((long) count * entryBytes + fieldAt, SWAP ? Long.reverseBytes(value) : value);
+        store.writeLong((long) count * entryBytes + fieldAt, value);
     }
 
     /** Lets readers see the entry just put. */
@@ -193,13 +169,11 @@ public final class MappedTable implements Closeable {
     }
 
     int readInt(int entry, int fieldAt) {
-        int value = store.readInt((long) entry * entryBytes + fieldAt);
-        return SWAP ? Integer.reverseBytes(value) : value;
+        return store.readInt((long) entry * entryBytes + fieldAt);
     }
 
     long readLong(int entry, int fieldAt) {
-        long value = store.readLong((long) entry * entryBytes + fieldAt);
-        return SWAP ? Long.reverseBytes(value) : value;
+        return store.readLong((long) entry * entryBytes + fieldAt);
     }
 
     /** Forgets entries from this one on; they must not have been published to readers of other threads. */
@@ -220,11 +194,11 @@ public final class MappedTable implements Closeable {
 
     @Override
     public void close() throws IOException {
-        boolean mapped = store != null;
+        Mapping mapped = store;
         store = null;
         count = 0;
-        if (mapped) {
-            OS.unmap(address, capacity());
+        if (mapped != null) {
+            mapped.close();
         }
     }
 }
