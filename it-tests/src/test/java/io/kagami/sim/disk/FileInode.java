@@ -1,0 +1,151 @@
+package io.kagami.sim.disk;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/** A regular file: its cached content, its durable content, and the changes between them. */
+final class FileInode extends Inode {
+    private static final int SECTOR_BYTES = 512;
+
+    /** The channel that holds the lock, or null. */
+    SimChannel lockHolder;
+
+    private final Pages cached;
+    private final List<Change> unforced = new ArrayList<>();
+    private Pages durable;
+    private long forcedChanges;
+    private long forcesBegun;
+    private long newestForce;
+    private int references;
+
+    private sealed interface Change {}
+
+    private record Resize(long size) implements Change {}
+
+    /** The bytes are null if they are all zero. */
+    private record Write(long position, int length, ByteBuffer bytes) implements Change {}
+
+    FileInode(Tree tree, long modifiedMs, Pages content) {
+        super(tree, modifiedMs);
+        cached = content.copy();
+        durable = content.copy();
+    }
+
+    Pages cached() {
+        return cached;
+    }
+
+    Pages durable() {
+        return durable;
+    }
+
+    @Override
+    long size() {
+        return cached.size();
+    }
+
+    @Override
+    long digest() {
+        return cached.digest();
+    }
+
+    @Override
+    void retain() {
+        if (references++ == 0) {
+            tree.usedBytes += cached.allocatedBytes();
+        }
+    }
+
+    @Override
+    void release() {
+        if (--references == 0) {
+            tree.usedBytes -= cached.allocatedBytes();
+        }
+    }
+
+    /** Writes what fits, and advances the source by that much. */
+    int write(ByteBuffer source, long position, long freeBytes, long nowMs) {
+        int length = cached.fitting(position, source.remaining(), freeBytes);
+        if (length > 0) {
+            ByteBuffer part = source.slice(source.position(), length);
+            store(part, position);
+            ByteBuffer kept =
+                    Pages.isZero(part) ? null : ByteBuffer.allocate(length).put(part);
+            unforced.add(new Write(position, length, kept));
+            source.position(source.position() + length);
+            modifiedMs = nowMs;
+        }
+        return length;
+    }
+
+    /** A write through a mapping. It survives a power loss only after a force, or if the whole cached content does. */
+    void store(ByteBuffer bytes, long position) {
+        long before = cached.allocatedBytes();
+        cached.write(bytes, position);
+        tree.usedBytes += cached.allocatedBytes() - before;
+    }
+
+    void resize(long size, long nowMs) {
+        long before = cached.allocatedBytes();
+        cached.resize(size);
+        tree.usedBytes += cached.allocatedBytes() - before;
+        unforced.add(new Resize(size));
+        modifiedMs = nowMs;
+    }
+
+    @Override
+    Runnable beginForce() {
+        Pages content = cached.copy();
+        long changes = forcedChanges + unforced.size();
+        long force = ++forcesBegun;
+        return () -> {
+            // A force that began later may have completed first.
+            if (force > newestForce) {
+                newestForce = force;
+                durable = content;
+                unforced.subList(0, (int) (changes - forcedChanges)).clear();
+                forcedChanges = changes;
+            }
+        };
+    }
+
+    /** The content after a power loss that keeps, drops or tears the unforced changes. */
+    Pages survivor(RandomGenerator random) {
+        return switch (random.nextInt(4)) {
+            case 0 -> cached;
+            case 1 -> durable;
+            default -> torn(random);
+        };
+    }
+
+    /** The changes arrive whole up to some point. Of the next few writes, the size arrives but only some leading sectors do. */
+    private Pages torn(RandomGenerator random) {
+        Pages content = durable.copy();
+        int whole = random.nextInt(unforced.size() + 1);
+        for (int i = 0; i < unforced.size() && (i < whole || random.nextBoolean()); i++) {
+            if (unforced.get(i) instanceof Write write) {
+                long end = write.position() + write.length();
+                int length = write.length();
+                if (i >= whole) {
+                    long cut = write.position() + random.nextInt(length + SECTOR_BYTES);
+                    length = (int) Math.max(0, Math.min(end, cut - cut % SECTOR_BYTES) - write.position());
+                }
+                content.write(
+                        write.bytes() == null
+                                ? ByteBuffer.allocate(length)
+                                : write.bytes().slice(0, length),
+                        write.position());
+                if (length < write.length() && random.nextBoolean()) {
+                    return content;
+                }
+                content.resize(Math.max(content.size(), end));
+            } else if (unforced.get(i) instanceof Resize resize && (resize.size() == 0 || random.nextInt(4) > 0)) {
+                // If the truncation is skipped, later writes reach the old blocks before the new size is durable.
+                content.resize(resize.size());
+            }
+        }
+        return content;
+    }
+}

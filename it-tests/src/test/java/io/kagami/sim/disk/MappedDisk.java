@@ -1,0 +1,81 @@
+package io.kagami.sim.disk;
+
+import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.DiskFile;
+import io.kagami.log.disk.DiskSpace;
+import io.kagami.log.disk.Mapping;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Set;
+
+/** A disk on simulated paths whose mappings are simulated too. */
+record MappedDisk(SimProvider provider, Disk real) implements Disk {
+    @Override
+    public Mapping map(Path file, long bytes, boolean writable) throws IOException {
+        SimChannel channel = provider.newFileChannel(
+                file, writable ? Set.of(StandardOpenOption.WRITE) : Set.of(StandardOpenOption.READ));
+        return new SimMapping(channel, bytes);
+    }
+
+    @Override
+    public DiskFile open(Path file) throws IOException {
+        return real.open(file);
+    }
+
+    @Override
+    public boolean exists(Path path) {
+        return real.exists(path);
+    }
+
+    @Override
+    public long size(Path file) throws IOException {
+        return real.size(file);
+    }
+
+    @Override
+    public long modifiedMs(Path file) throws IOException {
+        return real.modifiedMs(file);
+    }
+
+    @Override
+    public List<Path> list(Path directory) throws IOException {
+        return real.list(directory);
+    }
+
+    @Override
+    public void createDirectory(Path directory) throws IOException {
+        real.createDirectory(directory);
+    }
+
+    @Override
+    public void rename(Path from, Path to) throws IOException {
+        real.rename(from, to);
+    }
+
+    @Override
+    public boolean delete(Path path) throws IOException {
+        return real.delete(path);
+    }
+
+    @Override
+    public void forceDirectory(Path directory) throws IOException {
+        real.forceDirectory(directory);
+    }
+
+    @Override
+    public double crowding() {
+        return real.crowding();
+    }
+
+    @Override
+    public byte[] readAll(Path file, int bytesMax) throws IOException {
+        return real.readAll(file, bytesMax);
+    }
+
+    @Override
+    public DiskSpace space(Path directory) {
+        return real.space(directory);
+    }
+}

@@ -1,0 +1,54 @@
+package io.kagami.sim.disk;
+
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.function.Function;
+
+/** The files of a volume between two power losses. */
+final class Tree {
+    final DirectoryInode root = new DirectoryInode(this, 0);
+    final Journal journal = new Journal();
+    long usedBytes;
+
+    /** A new tree in which the chosen entries and contents of this one are durable. */
+    Tree rebuild(Function<DirectoryInode, Map<String, Inode>> entries, Function<FileInode, Pages> content) {
+        Tree next = new Tree();
+        fill(next.root, root, entries, content, new IdentityHashMap<>());
+        return next;
+    }
+
+    /** @param files the copies so far, so that hard links stay linked */
+    private static void fill(
+            DirectoryInode target,
+            DirectoryInode source,
+            Function<DirectoryInode, Map<String, Inode>> entries,
+            Function<FileInode, Pages> content,
+            IdentityHashMap<FileInode, FileInode> files) {
+        entries.apply(source).forEach((name, inode) -> {
+            Inode copy;
+            if (inode instanceof FileInode file) {
+                copy = files.computeIfAbsent(
+                        file, old -> new FileInode(target.tree, old.modifiedMs, content.apply(old)));
+            } else {
+                copy = new DirectoryInode(target.tree, inode.modifiedMs);
+                fill((DirectoryInode) copy, (DirectoryInode) inode, entries, content, files);
+            }
+            copy.retain();
+            target.cached.put(name, copy);
+            target.durable.put(name, copy);
+        });
+    }
+
+    void sync() {
+        journal.commitAll();
+        sync(root);
+    }
+
+    private static void sync(Inode inode) {
+        if (inode instanceof DirectoryInode directory) {
+            directory.cached.values().forEach(Tree::sync);
+        } else {
+            inode.beginForce().run();
+        }
+    }
+}
