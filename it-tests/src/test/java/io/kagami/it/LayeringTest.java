@@ -60,8 +60,29 @@ class LayeringTest {
 
     private static final String RECORDS = "org.apache.kafka.common.record.internal..";
 
-    /** Owns threads without being a loop: event loop groups are Netty's threads, the child processes' are the system's. */
-    private static final Set<String> THREADS_OF_OTHERS = Set.of("io.kagami.protocol.Transports");
+    /** Implements a port to the machine, or belongs to a part that the simulation does not run. */
+    private static final String OUTSIDE_THE_SIMULATION = String.join(
+            "|",
+            "io.kagami.protocol.platform.SystemPlatform",
+            "io.kagami.log.disk.DiskThreads",
+            "io.kagami.raft.RaftLoop",
+            "io.kagami.cli..*",
+            "io.kagami.protocol.security..*",
+            "io.kagami.mirror.credentials..*",
+            "io.kagami.broker.(adopt|auth|metrics|status)..*",
+            "io.kagami.broker.(Main|AddScramCommand|LoggingSetupLoop|ShutdownLoop)");
+
+    private static final String NOT_SIMULATED = String.join(
+            "|",
+            "java.lang.System.(nanoTime|currentTimeMillis).*",
+            "java.time.InstantSource.system.*",
+            "java.util.(UUID.randomUUID|concurrent.ThreadLocalRandom).*",
+            "org.apache.kafka.common.Uuid.randomUuid.*",
+            "java.util.Collections.shuffle.java.util.List.",
+            "java.util.concurrent.(Executors.new|CountDownLatch.await|Semaphore.acquire|locks.Reentrant).*",
+            "java.util.concurrent.[A-Za-z]*BlockingQueue.(take|put|poll.long).*",
+            "java.util.concurrent.CompletableFuture.(orTimeout|completeOnTimeout|delayedExecutor).*",
+            "java.util.concurrent.Complet(ableFuture|ionStage).[a-zA-Z]*Async[^,]*");
 
     @Test
     void everyModuleIsLookedAt() {
@@ -301,24 +322,27 @@ class LayeringTest {
     }
 
     @Test
-    void onlyLoopsStartThreadsAndOnlyTheyAreCalledSo() {
-        DescribedPredicate<JavaAccess<?>> startsThreads = describe("starts threads", access -> {
+    void threadsClocksAndRandomNumbersComeFromThePlatform() {
+        DescribedPredicate<JavaAccess<?>> bypassesThePlatform = describe("bypasses the platform", access -> {
             JavaClass owner = access.getTargetOwner();
             String name = access.getTarget().getName();
-            boolean built = name.equals("<init>")
-                    && (owner.isAssignableTo(Thread.class)
-                            || owner.isAssignableTo(java.util.concurrent.ExecutorService.class));
-            return built || (owner.isAssignableTo(java.util.concurrent.Executors.class) && name.startsWith("new"));
+            boolean withoutArguments = access.getTarget().getFullName().endsWith("()");
+            if (name.equals("<init>")) {
+                return owner.isAssignableTo(Thread.class)
+                        || owner.isAssignableTo(java.util.concurrent.ExecutorService.class)
+                        || (owner.isAssignableTo(java.util.random.RandomGenerator.class) && withoutArguments);
+            }
+            return access.getTarget().getFullName().matches(NOT_SIMULATED);
         });
         noClasses()
-                .that(describe(
-                        "are no loop",
-                        c -> !outermost(c).getSimpleName().endsWith("Loop")
-                                && !THREADS_OF_OTHERS.contains(outermost(c).getFullName())
-                                && !inside(c, "io.kagami.cli")))
+                .that(describe("are simulated", c -> !outermost(c).getFullName().matches(OUTSIDE_THE_SIMULATION)))
                 .should()
-                .accessTargetWhere(startsThreads)
+                .accessTargetWhere(bypassesThePlatform)
                 .check(MAIN);
+    }
+
+    @Test
+    void aLoopOwnsAThread() {
         classes()
                 .that()
                 .haveSimpleNameEndingWith("Loop")

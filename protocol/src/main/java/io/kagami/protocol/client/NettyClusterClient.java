@@ -2,6 +2,7 @@ package io.kagami.protocol.client;
 
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.codec.MalformedFrame;
+import io.kagami.protocol.platform.Platform;
 import io.netty.channel.EventLoopGroup;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -240,7 +241,7 @@ public final class NettyClusterClient implements ClusterClient {
                 lines.add(line);
             }
         }
-        Collections.shuffle(lines);
+        Collections.shuffle(lines, Platform.current().newRandom());
         Map<BrokerLine, Long> cost = new HashMap<>();
         lines.forEach(line -> cost.put(line, line.isOpen() ? -1 : line.waitNanos()));
         lines.sort(Comparator.comparing(cost::get));
