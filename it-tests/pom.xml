@@ -14,6 +14,7 @@
     <!-- the test JVMs mostly wait for others -->
     <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
     <test.forks>2</test.forks>
+    <coverage.jvm></coverage.jvm>
   </properties>
 
   <dependencies>
@@ -27,6 +28,9 @@
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-common</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-buffer</artifactId><scope>test</scope></dependency>
+    <!-- the simulation rewrites waits -->
+    <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId><version>9.9.1</version><scope>test</scope></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <!-- the second kind of source; needs a container engine, the default needs none -->
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-kafka</artifactId><scope>test</scope></dependency>
@@ -63,6 +67,27 @@
         </configuration>
       </plugin>
       <plugin>
+        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- only the manifest matters; the agent's classes are on the class path of the tests -->
+            <id>simulation-agent</id>
+            <phase>process-test-classes</phase>
+            <goals><goal>jar</goal></goals>
+            <configuration>
+              <classifier>agent</classifier>
+              <archive>
+                <manifestEntries>
+                  <Premain-Class>io.kagami.sim.runtime.SimAgent</Premain-Class>
+                  <Can-Retransform-Classes>true</Can-Retransform-Classes>
+                  <Can-Redefine-Classes>true</Can-Redefine-Classes>
+                </manifestEntries>
+              </archive>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- one goal runs them all: the checks of the architecture and the tests against real Kafka -->
@@ -80,7 +105,22 @@
             <kagami.it.ports>1${surefire.forkNumber}000</kagami.it.ports>
             <kagami.it.dir>${project.build.directory}/it/${surefire.forkNumber}</kagami.it.dir>
           </systemPropertyVariables>
+          <excludedGroups>simulation,${test.excluded.tags}</excludedGroups>
         </configuration>
+        <executions>
+          <execution>
+            <id>simulation</id>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <groups>simulation</groups>
+              <excludedGroups>${test.excluded.tags}</excludedGroups>
+              <!-- hashCode=2 makes identity hashes constant, so that a seed replays in every JVM. Mutants redefine classes that have lambdas. -->
+              <argLine>${coverage.jvm} -javaagent:${project.build.directory}/${project.build.finalName}-agent.jar
+                -XX:+UnlockExperimentalVMOptions -XX:hashCode=2 -XX:+AllowRedefinitionToAddDeleteMethods
+                -XX:+UseSerialGC -Xmx2g -Xmn256m ${test.jvm} -Dio.netty.leakDetection.level=disabled -Djqwik.database=</argLine>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -575,6 +575,14 @@ public final class Broker implements AutoCloseable {
         stop();
     }
 
+    RaftCluster cluster() {
+        return cluster;
+    }
+
+    PartitionTable partitions() {
+        return partitions;
+    }
+
     /** A number that grows while the node keeps making disk calls. */
     long diskProgress() {
         return diskWatch.progress();

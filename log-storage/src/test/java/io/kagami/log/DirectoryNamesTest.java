@@ -1,8 +1,8 @@
 package io.kagami.log;
 
-import io.kagami.log.disk.FileDisk;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.log.disk.FileDisk;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.CharRange;

@@ -1,9 +1,12 @@
 package io.kagami.sim.disk;
 
+import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.DiskSpace;
+import io.kagami.log.disk.DiskThreads;
 import io.kagami.log.disk.Mapping;
+import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -12,6 +15,12 @@ import java.util.Set;
 
 /** A disk on simulated paths whose mappings are simulated too. */
 record MappedDisk(SimProvider provider, Disk real) implements Disk {
+    @Override
+    public DiskThreads threads() {
+        Platform platform = Platform.current();
+        return new DiskThreads(platform::newPool, platform::monotonicNanos, () -> Uuids.toJava(platform.randomUuid()));
+    }
+
     @Override
     public Mapping map(Path file, long bytes, boolean writable) throws IOException {
         SimChannel channel = provider.newFileChannel(

@@ -1,0 +1,122 @@
+package io.kagami.sim.client;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsResponseData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
+
+/** The requests that write, read and delete the records of a partition. Each makes one attempt, at the leader that the client knows. */
+public final class Records {
+    public static final long EARLIEST = -2;
+    public static final long LATEST = -1;
+
+    private static final int TIMEOUT_MS = 5_000;
+
+    /** The last version without the epoch bumps of KIP-890. */
+    private static final int PRODUCE_VERSION = 11;
+
+    private final Client client;
+
+    /** One partition of a Fetch response. */
+    public record Fetched(int leader, FetchResponseData.PartitionData data) {
+        public List<RecordBatch> batches() {
+            List<RecordBatch> batches = new ArrayList<>();
+            if (data.records() instanceof MemoryRecords records) {
+                records.batches().forEach(batches::add);
+            }
+            return batches;
+        }
+    }
+
+    public Records(Client client) {
+        this.client = client;
+    }
+
+    /** With {@code acks=all}. Returns the base offset. */
+    public long produce(TopicPartition partition, String transactionalId, MemoryRecords records) {
+        ProduceRequestData request = new ProduceRequestData()
+                .setAcks((short) -1)
+                .setTimeoutMs(TIMEOUT_MS)
+                .setTransactionalId(transactionalId);
+        request.topicData()
+                .add(new ProduceRequestData.TopicProduceData()
+                        .setName(partition.topic())
+                        .setPartitionData(List.of(new ProduceRequestData.PartitionProduceData()
+                                .setIndex(partition.partition())
+                                .setRecords(records))));
+        var result = client.send(client.leader(partition), request, PRODUCE_VERSION, ProduceResponseData.class)
+                .responses()
+                .iterator()
+                .next()
+                .partitionResponses()
+                .get(0);
+        RequestFailed.check(result.errorCode(), "Produce to " + partition);
+        return result.baseOffset();
+    }
+
+    public Fetched fetch(TopicPartition partition, long offset, IsolationLevel isolation, int bytesMax) {
+        int leader = client.leader(partition);
+        FetchRequestData request = new FetchRequestData()
+                .setIsolationLevel(isolation.id())
+                .setTopics(List.of(new FetchRequestData.FetchTopic()
+                        .setTopicId(client.topicId(partition.topic()))
+                        .setPartitions(List.of(new FetchRequestData.FetchPartition()
+                                .setPartition(partition.partition())
+                                .setFetchOffset(offset)
+                                .setPartitionMaxBytes(bytesMax)))));
+        FetchResponseData response = client.send(leader, request, FetchResponseData.class);
+        RequestFailed.check(response.errorCode(), "Fetch");
+        FetchResponseData.PartitionData data =
+                response.responses().get(0).partitions().get(0);
+        RequestFailed.check(data.errorCode(), "Fetch from " + partition + " at " + offset);
+        return new Fetched(leader, data);
+    }
+
+    public long offset(TopicPartition partition, long timestamp, IsolationLevel isolation) {
+        ListOffsetsRequestData request = new ListOffsetsRequestData()
+                .setReplicaId(-1)
+                .setIsolationLevel(isolation.id())
+                .setTopics(List.of(new ListOffsetsRequestData.ListOffsetsTopic()
+                        .setName(partition.topic())
+                        .setPartitions(List.of(new ListOffsetsRequestData.ListOffsetsPartition()
+                                .setPartitionIndex(partition.partition())
+                                .setTimestamp(timestamp)))));
+        var result = client.send(client.leader(partition), request, ListOffsetsResponseData.class)
+                .topics()
+                .get(0)
+                .partitions()
+                .get(0);
+        RequestFailed.check(result.errorCode(), "ListOffsets of " + partition);
+        return result.offset();
+    }
+
+    /** Returns the low watermark. */
+    public long deleteBefore(TopicPartition partition, long offset) {
+        DeleteRecordsRequestData request = new DeleteRecordsRequestData()
+                .setTimeoutMs(TIMEOUT_MS)
+                .setTopics(List.of(new DeleteRecordsRequestData.DeleteRecordsTopic()
+                        .setName(partition.topic())
+                        .setPartitions(List.of(new DeleteRecordsRequestData.DeleteRecordsPartition()
+                                .setPartitionIndex(partition.partition())
+                                .setOffset(offset)))));
+        var result = client.send(client.leader(partition), request, DeleteRecordsResponseData.class)
+                .topics()
+                .iterator()
+                .next()
+                .partitions()
+                .iterator()
+                .next();
+        RequestFailed.check(result.errorCode(), "DeleteRecords of " + partition);
+        return result.lowWatermark();
+    }
+}

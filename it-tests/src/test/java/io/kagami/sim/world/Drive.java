@@ -1,0 +1,98 @@
+package io.kagami.sim.world;
+
+import io.kagami.sim.disk.DiskCall;
+import io.kagami.sim.disk.Volume;
+import io.kagami.sim.runtime.Scheduler;
+import io.kagami.sim.runtime.Strand;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Predicate;
+
+/** A disk of a machine: its volume, and how long its calls take or how they fail. */
+public final class Drive {
+    public static final long CAPACITY_BYTES = 1L << 30;
+
+    private static final Predicate<DiskCall> NONE = call -> false;
+    private static final long FORCE_NANOS_MIN = 100_000;
+    private static final long FORCE_NANOS_MAX = 2_000_000;
+
+    /** Other threads get a turn during one in this many of the calls that the page cache serves. */
+    private static final int PREEMPTED_ONE_IN = 16;
+
+    private static final long PREEMPTED_NANOS_MAX = 200_000;
+
+    private final Scheduler scheduler;
+    private final SplittableRandom random;
+    private final List<Runnable> hungCalls = new ArrayList<>();
+    private Volume volume = new Volume(CAPACITY_BYTES);
+    private long forceDelayMs;
+    private Predicate<DiskCall> hangs = NONE;
+    private Predicate<DiskCall> fails = NONE;
+
+    Drive(Scheduler scheduler) {
+        this.scheduler = scheduler;
+        this.random = scheduler.newRandom();
+    }
+
+    public Volume volume() {
+        return volume;
+    }
+
+    /** Takes effect for the next process. */
+    public void replace(Volume other) {
+        volume = other;
+    }
+
+    public void wipe() {
+        replace(new Volume(volume.capacityBytes()));
+    }
+
+    /** Adds to the time of each fsync. */
+    public void slow(long delayMs) {
+        forceDelayMs = delayMs;
+    }
+
+    /** These calls do not return until {@link #repair}. */
+    public void hang(Predicate<DiskCall> calls) {
+        hangs = calls;
+    }
+
+    /** These calls fail with EIO until {@link #repair}. */
+    public void fail(Predicate<DiskCall> calls) {
+        fails = calls;
+    }
+
+    /** Shrinks the disk, as another program that fills it would. */
+    public void leaveFree(long bytes) {
+        volume.capacity(volume.usedBytes() + bytes);
+    }
+
+    public void repair() {
+        forceDelayMs = 0;
+        hangs = NONE;
+        fails = NONE;
+        volume.capacity(CAPACITY_BYTES);
+        hungCalls.forEach(Runnable::run);
+        hungCalls.clear();
+    }
+
+    void call(DiskCall call) throws IOException {
+        while (hangs.test(call)) {
+            scheduler.await(Strand.Wait.DISK, Long.MAX_VALUE, hungCalls::add);
+        }
+        if (call == DiskCall.FORCE) {
+            take(forceDelayMs * 1_000_000 + random.nextLong(FORCE_NANOS_MIN, FORCE_NANOS_MAX));
+        } else if (random.nextInt(PREEMPTED_ONE_IN) == 0) {
+            take(random.nextLong(PREEMPTED_NANOS_MAX));
+        }
+        if (fails.test(call)) {
+            throw new IOException("Input/output error");
+        }
+    }
+
+    private void take(long nanos) {
+        scheduler.await(Strand.Wait.DISK, nanos, wake -> {});
+    }
+}

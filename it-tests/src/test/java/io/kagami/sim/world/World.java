@@ -1,0 +1,164 @@
+package io.kagami.sim.world;
+
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.sim.net.Network;
+import io.kagami.sim.runtime.Scheduler;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** The machines of one simulation. Everything that happens in it follows from the seed. */
+public final class World {
+    private static final long START_MS = 60_000;
+
+    /** Sizes that keep a node small; everything else has its default. */
+    private static final Map<String, String> SETTINGS = Map.of(
+            "cluster.id", "simulated",
+            "controller.listener.names", "CONTROLLER",
+            "allow.plaintext", "true",
+            "metrics.listener", "",
+            "log.disk.min.free.bytes", "262144",
+            "log.cleaner.dedupe.buffer.size", "1048576",
+            "offsets.topic.num.partitions", "2",
+            "transaction.state.log.num.partitions", "2",
+            "mirror.state.topic.num.partitions", "2");
+
+    private final Scheduler scheduler;
+    private final Network network;
+    private final List<Machine> machines = new ArrayList<>();
+    private final List<Node> nodes = new ArrayList<>();
+
+    private World(Scheduler scheduler) {
+        this.scheduler = scheduler;
+        this.network = new Network(scheduler);
+    }
+
+    /**
+     * Runs a scenario on the calling thread, and returns a hash of all its events and disks.
+     *
+     * @throws AssertionError with the seed and the last events
+     */
+    public static long run(long seed, Consumer<World> scenario) {
+        LogCapture.install();
+        try (Scheduler scheduler = new Scheduler(seed)) {
+            World world = new World(scheduler);
+            try {
+                scenario.accept(world);
+                scheduler.sleep(0);
+            } catch (RuntimeException | AssertionError e) {
+                throw new AssertionError(
+                        "-Dseed=" + seed + ": " + e.getMessage() + "\n"
+                                + scheduler.trace().lastEvents() + "\n" + scheduler.suspendedTasks(),
+                        e);
+            }
+            world.machines.forEach(machine -> machine.drives()
+                    .forEach(drive -> scheduler.trace().mix(drive.volume().digest())));
+            return scheduler.trace().hash();
+        }
+    }
+
+    public Scheduler scheduler() {
+        return scheduler;
+    }
+
+    public Network network() {
+        return network;
+    }
+
+    /** Its address is never used on a real socket. */
+    public Machine newMachine(String name, String... mountPoints) {
+        try {
+            InetAddress address = InetAddress.getByAddress(new byte[] {127, 0, 1, (byte) (machines.size() + 1)});
+            machines.add(new Machine(scheduler, network, name, address, List.of(mountPoints)));
+            return machines.get(machines.size() - 1);
+        } catch (UnknownHostException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Adds nodes with the ids from 1, of which the first are the voters, and waits until all are ready. One node runs standalone. */
+    public void startCluster(int size, int voters, Map<String, String> settings) {
+        for (int id = 1; id <= size; id++) {
+            nodes.add(new Node(id, newMachine("node " + id, "/etc", Node.DATA, Node.METADATA), scheduler));
+        }
+        String quorum = nodes.stream()
+                .limit(voters)
+                .map(node -> node.id() + "@" + node.address(Node.CONTROLLER_PORT))
+                .collect(Collectors.joining(","));
+        for (Node node : nodes) {
+            node.settings().putAll(SETTINGS);
+            node.settings()
+                    .putAll(Map.of(
+                            "node.id",
+                            Integer.toString(node.id()),
+                            "process.roles",
+                            node.id() <= voters ? "broker,controller" : "broker",
+                            "listeners",
+                            "PLAINTEXT://" + node.address(Node.PORT) + ",CONTROLLER://"
+                                    + node.address(Node.CONTROLLER_PORT),
+                            "controller.quorum.voters",
+                            quorum,
+                            "log.dirs",
+                            Node.DATA,
+                            "metadata.log.dir",
+                            Node.METADATA));
+            node.settings().putAll(settings);
+            node.start();
+        }
+        await(START_MS, () -> nodes.stream().allMatch(Node::ready), () -> "The cluster does not start");
+    }
+
+    public List<Node> nodes() {
+        return List.copyOf(nodes);
+    }
+
+    public Node node(int id) {
+        return nodes.get(id - 1);
+    }
+
+    public List<String> bootstrapServers() {
+        return nodes.stream().map(node -> node.address(Node.PORT)).toList();
+    }
+
+    /** The newest image on a ready node, for choosing faults and for checks; null if no node is ready. */
+    public ClusterImage image() {
+        return nodes.stream()
+                .filter(Node::ready)
+                .map(node -> node.cluster().image())
+                .max(Comparator.comparingLong(ClusterImage::index))
+                .orElse(null);
+    }
+
+    /** Cuts all links of a machine in both directions, and returns the action that restores them. */
+    public Runnable isolate(Machine machine) {
+        List<Network.Link> links = new ArrayList<>();
+        for (Machine other : machines) {
+            if (other != machine) {
+                links.add(network.link(machine.address(), other.address()));
+                links.add(network.link(other.address(), machine.address()));
+            }
+        }
+        links.forEach(Network.Link::cut);
+        return () -> links.forEach(Network.Link::restore);
+    }
+
+    public void sleep(long ms) {
+        scheduler.sleep(ms);
+    }
+
+    /** Waits for a condition that {@link Invariant#PROGRESS} promises. */
+    public void await(long timeoutMs, BooleanSupplier condition, Supplier<String> otherwise) {
+        Violation.require(scheduler.awaitUntil(timeoutMs, condition), Invariant.PROGRESS, otherwise);
+    }
+
+    public void note(Object who, String text) {
+        scheduler.trace().note(who, text);
+    }
+}
