@@ -22,9 +22,13 @@ import org.apache.kafka.common.protocol.Errors;
  *
  * <p>Bounded by slots and by partitions held. When full, a session makes room if its connection is gone, or if it has not been used
  * for two minutes, or if it has lived that long and is smaller than the new one; otherwise the new client is served without a session.
+ * Another broker's session can displace any client's, and a client cannot displace one that is in use.
  */
 final class FetchSessions {
-    static final int PARTITIONS_MAX = 500_000;
+    /** The heap of a partition that has its own topic name of 63 characters; about half of it is typical. */
+    private static final int PARTITION_BYTES = 320;
+
+    private static final int HEAP_DIVISOR = 10;
     static final long EVICT_MS = 120_000;
     private static final int NAME_CHARACTERS_PER_PARTITION = 64;
     private static final int INITIAL_EPOCH = 0;
@@ -33,7 +37,7 @@ final class FetchSessions {
 
     /** Names a partition as the client does: by name below version 13, by id from there on. */
     record Named(String topic, Uuid topicId, int partition) {
-        /** What it counts towards {@link #PARTITIONS_MAX}. The topic need not exist, so its name can have any length. */
+        /** What it counts towards the limit on partitions. The topic need not exist, so its name can have any length. */
         int weight() {
             return topic == null ? 1 : 1 + topic.length() / NAME_CHARACTERS_PER_PARTITION;
         }
@@ -41,7 +45,11 @@ final class FetchSessions {
 
     /** What a client wants of one partition. Only a follower gives its log start offset. */
     record Wanted(
-            Named key, long offset, int bytesMax, int currentLeaderEpoch, int lastFetchedEpoch, long startOffset) {}
+            Named key, long offset, int bytesMax, int currentLeaderEpoch, int lastFetchedEpoch, long startOffset) {
+        Wanted withKey(Named equal) {
+            return new Wanted(equal, offset, bytesMax, currentLeaderEpoch, lastFetchedEpoch, startOffset);
+        }
+    }
 
     /** A partition of a session and what the client last heard of it. */
     private static final class Cached {
@@ -59,7 +67,8 @@ final class FetchSessions {
         private final boolean byId;
         private final long createdMs;
         private final Session connection;
-        private final LinkedHashMap<Named, Cached> partitions = new LinkedHashMap<>();
+        private LinkedHashMap<Named, Cached> partitions = new LinkedHashMap<>();
+        private int peakSize;
         private int epoch = 1;
         private long usedMs;
 
@@ -73,15 +82,25 @@ final class FetchSessions {
     }
 
     private final int slots;
+    private final long partitionsMax;
     private final InstantSource clock;
     private final Random random;
     private final Map<Integer, FetchSession> sessions = new HashMap<>();
     private long partitionsHeld;
 
     FetchSessions(int slots, InstantSource clock, Random random) {
+        this(slots, partitionsFor(Runtime.getRuntime().maxMemory()), clock, random);
+    }
+
+    FetchSessions(int slots, long partitionsMax, InstantSource clock, Random random) {
+        this.partitionsMax = partitionsMax;
         this.slots = slots;
         this.clock = clock;
         this.random = random;
+    }
+
+    static long partitionsFor(long heapBytes) {
+        return heapBytes / HEAP_DIVISOR / PARTITION_BYTES;
     }
 
     synchronized int size() {
@@ -109,7 +128,7 @@ final class FetchSessions {
             return Turn.refused(this, Errors.FETCH_SESSION_TOPIC_ID_ERROR);
         }
         update(session, named, request, byId);
-        if (partitionsHeld > PARTITIONS_MAX) {
+        if (partitionsHeld > partitionsMax) {
             remove(session);
             return Turn.refused(this, Errors.FETCH_SESSION_ID_NOT_FOUND);
         }
@@ -148,9 +167,10 @@ final class FetchSessions {
                 session.partitions.put(key, new Cached(wanted));
                 partitionsHeld += key.weight();
             } else {
-                cached.wanted = wanted;
+                cached.wanted = wanted.withKey(cached.wanted.key()); // Keeps one copy of the name.
             }
         });
+        session.peakSize = Math.max(session.peakSize, session.partitions.size());
         for (FetchRequestData.ForgottenTopic topic : request.forgottenTopicsData()) {
             for (int partition : topic.partitions()) {
                 Named key = key(topic.topic(), topic.topicId(), partition, byId);
@@ -158,6 +178,11 @@ final class FetchSessions {
                     partitionsHeld -= key.weight();
                 }
             }
+        }
+        if (session.partitions.size() < session.peakSize / 2) {
+            // A hash map keeps its largest array, which the limit does not count.
+            session.partitions = new LinkedHashMap<>(session.partitions);
+            session.peakSize = session.partitions.size();
         }
     }
 
@@ -200,9 +225,12 @@ final class FetchSessions {
 
     /** A session for a client that asked for one, or null when there is no room. */
     private FetchSession create(int size, long weight, boolean byId, Session connection) {
+        if (weight > partitionsMax) {
+            return null;
+        }
         long now = clock.millis();
-        while (sessions.size() >= slots || partitionsHeld + weight > PARTITIONS_MAX) {
-            FetchSession victim = victim(size, now);
+        while (sessions.size() >= slots || partitionsHeld + weight > partitionsMax) {
+            FetchSession victim = victim(size, now, connection.isBroker());
             if (victim == null) {
                 return null;
             }
@@ -217,7 +245,7 @@ final class FetchSessions {
         return session;
     }
 
-    private FetchSession victim(int size, long now) {
+    private FetchSession victim(int size, long now, boolean forBroker) {
         FetchSession oldest = null;
         FetchSession smallest = null;
         for (FetchSession each : sessions.values()) {
@@ -227,8 +255,8 @@ final class FetchSessions {
             if (oldest == null || each.usedMs < oldest.usedMs) {
                 oldest = each;
             }
-            if (now - each.createdMs > EVICT_MS
-                    && each.partitions.size() < size
+            if (!each.connection.isBroker()
+                    && (forBroker || (now - each.createdMs > EVICT_MS && each.partitions.size() < size))
                     && (smallest == null || each.partitions.size() < smallest.partitions.size())) {
                 smallest = each;
             }

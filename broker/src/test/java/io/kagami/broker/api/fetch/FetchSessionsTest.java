@@ -29,7 +29,8 @@ class FetchSessionsTest {
 
     private long now = 1_000_000;
     private final Session connection = new Session(new InetSocketAddress(0), "TEST");
-    private final FetchSessions sessions = new FetchSessions(2, () -> Instant.ofEpochMilli(now), new Random(1));
+    private final FetchSessions sessions = new FetchSessions(
+            2, FetchSessions.partitionsFor(384L << 20), () -> Instant.ofEpochMilli(now), new Random(1));
 
     private static FetchRequestData request(int id, int epoch, FetchTopic... topics) {
         return new FetchRequestData().setSessionId(id).setSessionEpoch(epoch).setTopics(List.of(topics));
@@ -79,6 +80,33 @@ class FetchSessionsTest {
         assertThat(sessions.open(request(id, 1, topics), BY_NAME, connection).error())
                 .isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND);
         assertThat(open(topics[0])).isPositive();
+    }
+
+    private static FetchTopic wide(int partitions) {
+        return topic("wide", IntStream.range(0, partitions).toArray());
+    }
+
+    @Test
+    void aSessionAboveTheLimitOfTheHeapDisplacesNoOther() {
+        int id = open(topic("a", 0));
+        now += FetchSessions.EVICT_MS + 1;
+        assertThat(open(wide(130_000))).isZero();
+        assertThat(sessions.open(request(id, 1), BY_NAME, connection).error()).isEqualTo(Errors.NONE);
+    }
+
+    @Test
+    void aFollowerDisplacesAClientAndKeepsItsSession() {
+        Session follower = new Session(new InetSocketAddress(0), "TEST");
+        follower.recognizeAsBroker();
+        assertThat(open(wide(120_000))).isPositive();
+        int id = answer(sessions.open(request(0, 0, wide(20_000)), BY_NAME, follower), 5, 0)
+                .sessionId();
+        assertThat(id).isPositive();
+        now += FetchSessions.EVICT_MS + 1;
+        assertThat(sessions.open(request(id, 1), BY_NAME, follower).error()).isEqualTo(Errors.NONE);
+        assertThat(open(wide(120_000))).isZero();
+        assertThat(sessions.open(request(id, 2), BY_NAME, follower).partitions())
+                .hasSize(20_000);
     }
 
     @Test
