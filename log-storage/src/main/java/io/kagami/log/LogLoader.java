@@ -52,7 +52,7 @@ final class LogLoader implements SegmentLoad.Sink {
     private final SegmentSettings settings;
     private final long nowMs;
     private final long producerExpiryMs;
-    private final ProducerTable seen = new ProducerTable();
+    private final ProducerTable seen = ProducerMemory.PROCESS.newTable();
     private EpochHistory epochs = EpochHistory.EMPTY;
     private ProducerSnapshots.Loaded snapshot;
     private long unbrokenFrom;
@@ -117,6 +117,7 @@ final class LogLoader implements SegmentLoad.Sink {
         if (snapshot != null && !bases.isEmpty() && snapshot.offset() < bases.get(0)) {
             // it is of a log that was longer: what came between is unknown, and nobody may be refused for it
             seen.atLeast(snapshot.table().maxProducerId());
+            snapshot.table().discard();
             snapshot = null;
         }
         List<Segment> segments = new ArrayList<>();
@@ -125,6 +126,9 @@ final class LogLoader implements SegmentLoad.Sink {
             long start = Math.max(before.startOffset(), bases.isEmpty() ? 0 : bases.get(0));
             ProducerTable producers = snapshot == null || snapshot.offset() > end ? seen : snapshot.table();
             producers.atLeast(seen.maxProducerId());
+            if (snapshot != null) {
+                (snapshot.offset() > end ? snapshot.table() : seen).discard();
+            }
             if (segments.isEmpty() || end < start) {
                 restart(segments, start, end);
                 end = start;
@@ -137,6 +141,7 @@ final class LogLoader implements SegmentLoad.Sink {
             return new State(
                     SegmentList.of(segments), unbrokenFrom, start, end, known, producers, snapshots, removedEnd);
         } catch (IOException | RuntimeException e) {
+            snapshots.discard();
             for (Segment segment : segments) {
                 segment.release();
             }
@@ -193,6 +198,9 @@ final class LogLoader implements SegmentLoad.Sink {
                 state = right
                         ? new State(list, unbrokenFrom, start, end, known, producers, snapshots, removedEnd)
                         : null;
+                if (!right) {
+                    producers.discard();
+                }
             }
             return state;
         } finally {
@@ -232,8 +240,11 @@ final class LogLoader implements SegmentLoad.Sink {
         snapshots.removeAbove(end);
         ProducerSnapshots.Loaded newest = snapshots.load(end);
         if (newest == null || !newest.complete()) {
+            if (newest != null) {
+                newest.table().discard();
+            }
             boolean empty = segments.stream().allMatch(segment -> segment.size() == 0);
-            return empty && newest == null ? new ProducerTable() : null;
+            return empty && newest == null ? ProducerMemory.PROCESS.newTable() : null;
         }
         boolean whole = ProducerRebuild.from(newest.offset(), SegmentList.of(segments), newest.table());
         return whole ? newest.table() : null;

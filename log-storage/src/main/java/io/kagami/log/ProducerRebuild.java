@@ -20,7 +20,7 @@ final class ProducerRebuild {
     static ProducerTable at(long endOffset, ProducerSnapshots snapshots, SegmentList segments, long seen)
             throws IOException {
         ProducerSnapshots.Loaded newest = snapshots.load(endOffset);
-        ProducerTable table = newest == null ? new ProducerTable() : newest.table();
+        ProducerTable table = newest == null ? ProducerMemory.PROCESS.newTable() : newest.table();
         table.atLeast(seen);
         if (!from(newest == null ? 0 : newest.offset(), segments, table)) {
             throw new IOException("a batch that the producers depend on cannot be read");

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,6 +31,11 @@ final class ProducerSnapshots {
     private static final long TAKEN_BYTES_MAX = 4 << 20;
 
     private static final int TAKEN_MIN = 8;
+
+    /** Bytes that may wait in all logs together, which share the heap of the process. */
+    private static final long PROCESS_BYTES_MAX = Runtime.getRuntime().maxMemory() / 32;
+
+    private static final AtomicLong PROCESS_BYTES = new AtomicLong();
 
     private final Disk disk;
     private final Path directory;
@@ -76,11 +82,24 @@ final class ProducerSnapshots {
         boolean full;
         synchronized (taken) {
             ByteBuffer earlier = taken.put(offset, bytes);
-            takenBytes += bytes.remaining() - (earlier == null ? 0 : earlier.remaining());
+            count(bytes.remaining() - (earlier == null ? 0 : earlier.remaining()));
             full = takenBytes > TAKEN_BYTES_MAX && taken.size() > TAKEN_MIN;
         }
-        if (full) {
+        if (full || PROCESS_BYTES.get() > PROCESS_BYTES_MAX) {
             write();
+        }
+    }
+
+    private void count(long bytes) {
+        takenBytes += bytes;
+        PROCESS_BYTES.addAndGet(bytes);
+    }
+
+    /** Drops the snapshots that were not written, once the log no longer uses this directory. */
+    void discard() {
+        synchronized (taken) {
+            taken.clear();
+            count(-takenBytes);
         }
     }
 
@@ -104,7 +123,7 @@ final class ProducerSnapshots {
                 files.add(next.getKey());
                 synchronized (taken) {
                     if (taken.remove(next.getKey(), next.getValue())) {
-                        takenBytes -= next.getValue().remaining();
+                        count(-next.getValue().remaining());
                     }
                 }
                 next = first();
@@ -123,7 +142,7 @@ final class ProducerSnapshots {
         synchronized (filesLock) {
             synchronized (taken) {
                 Map<Long, ByteBuffer> above = taken.tailMap(offset, false);
-                above.values().forEach(bytes -> takenBytes -= bytes.remaining());
+                above.values().forEach(bytes -> count(-bytes.remaining()));
                 above.clear();
             }
             List<Long> gone = List.copyOf(files.tailSet(offset, false));
@@ -166,11 +185,13 @@ final class ProducerSnapshots {
         synchronized (filesLock) {
             for (Long offset = files.floor(atMost); offset != null; offset = files.floor(atMost)) {
                 Path file = FileNames.of(directory, offset, FileNames.SNAPSHOT);
+                ProducerTable table = ProducerMemory.PROCESS.newTable();
                 try {
                     ByteBuffer bytes = ByteBuffer.wrap(disk.readAll(file, BYTES_MAX));
-                    ProducerSnapshot.Read read = ProducerSnapshot.read(bytes, offset);
+                    ProducerSnapshot.Read read = ProducerSnapshot.read(bytes, offset, table);
                     return new Loaded(offset, read.table(), read.complete());
                 } catch (ProducerSnapshot.Unreadable e) {
+                    table.discard();
                     LOG.atWarn()
                             .addKeyValue("file", file)
                             .addKeyValue("reason", e.getMessage())

@@ -383,6 +383,7 @@ final class SegmentedLog implements PartitionLog {
             cleaning.lowerTo(endOffset); // below what was asked when that lay inside a batch
             snapshots.removeAbove(endOffset);
             if (!producers.unchangedBelow(newEnd)) {
+                producers.discard();
                 producers = ProducerRebuild.at(endOffset, snapshots, chain.list(), producers.maxProducerId());
             }
             snapshots.take(endOffset, producers);
@@ -424,7 +425,8 @@ final class SegmentedLog implements PartitionLog {
             throw goOffline("restart", e);
         }
         long maxProducerId = producers.maxProducerId();
-        producers = new ProducerTable();
+        producers.discard();
+        producers = ProducerMemory.PROCESS.newTable();
         producers.atLeast(maxProducerId);
         epochs = EpochHistory.EMPTY;
         startOffset = offset;
@@ -655,6 +657,7 @@ final class SegmentedLog implements PartitionLog {
         moved = true;
         released = true;
         fence.closeQuietly("it is in another data directory now");
+        snapshots.discard();
         return chain.list().all();
     }
 
@@ -665,6 +668,8 @@ final class SegmentedLog implements PartitionLog {
         }
         released = true;
         fence.closeQuietly(why);
+        producers.discard();
+        snapshots.discard();
         return chain.release();
     }
 

@@ -5,9 +5,11 @@ import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.log.LogDirectory;
+import io.kagami.log.ProducerMemory;
 import io.kagami.protocol.Api;
 import io.kagami.protocol.MirrorError;
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
@@ -63,6 +65,13 @@ public final class Meters implements RequestObserver {
         }
         Gauge.builder("kagami.log.size", table, Meters::logBytes)
                 .baseUnit("bytes")
+                .register(registry);
+        ProducerMemory producers = ProducerMemory.PROCESS;
+        Gauge.builder("kagami.producer.state.entries", producers, ProducerMemory::used)
+                .register(registry);
+        Gauge.builder("kagami.producer.state.limit.entries", producers, ProducerMemory::limit)
+                .register(registry);
+        FunctionCounter.builder("kagami.producer.state.evictions", producers, ProducerMemory::evictions)
                 .register(registry);
         Gauge.builder("kagami.fetches.waiting", table, PartitionTable::waiting).register(registry);
         Gauge.builder("kagami.partition.loop.queue", loops, PartitionLoops::queued)

@@ -78,19 +78,22 @@ public final class ProducerSnapshot {
 
     /** @param offset end of the log that the snapshot was taken at */
     public static Read read(ByteBuffer in, long offset) throws Unreadable {
+        return read(in, offset, new ProducerTable());
+    }
+
+    /** Fills an empty table one entry at a time, so that its memory limit applies while it is read. */
+    public static Read read(ByteBuffer in, long offset, ProducerTable table) throws Unreadable {
         int count = checkedCount(in);
-        ByteBuffer body = in.slice(BODY_AT + 4, in.limit() - BODY_AT - 4);
-        List<ProducerEntry> entries = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
-            entries.add(entry(body));
-        }
-        ProducerTable table = new ProducerTable();
+        ByteBuffer entries = in.slice(BODY_AT + 4, count * ENTRY_BYTES);
+        int bodyAt = BODY_AT + 4 + entries.limit();
+        ByteBuffer body = in.slice(bodyAt, in.limit() - bodyAt);
         boolean complete = body.remaining() >= 12 && body.getInt(body.position()) == MARK;
         if (complete) {
             body.getInt();
             table.atLeast(body.getLong());
         }
-        for (ProducerEntry entry : entries) {
+        while (entries.hasRemaining()) {
+            ProducerEntry entry = entry(entries);
             if (entry.firstOffset() >= offset) {
                 throw new Unreadable("a transaction begins at " + entry.firstOffset() + ", above offset " + offset);
             }

@@ -2,8 +2,8 @@ package io.kagami.log.core;
 
 import io.kagami.log.core.ProducerEntry.Batch;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -13,17 +13,37 @@ import java.util.TreeSet;
 
 /**
  * Learns from every batch, in log order, what its producer did: last sequences, epochs, open transactions (KIP-98, KIP-360). Refuses
- * nothing: {@link ProducerCheck} does, for batches of clients. Mutable, owned by the log's writer; one bounded entry per producer id
- * until it expires.
+ * nothing: {@link ProducerCheck} does, for batches of clients. One bounded entry per producer ID until it expires or is
+ * evicted. The log's writer owns the table; its monitor lets any thread call {@link #idleCount} and {@link #evictDownTo}.
  */
 public final class ProducerTable {
     /** No broker hands out larger producer ids: one that a client made up says nothing of which are free. */
     public static final long ID_MAX = 1L << 62;
 
-    private final Map<Long, ProducerEntry> entries = new HashMap<>();
+    private final Listener listener;
+    private Map<Long, ProducerEntry> entries = new HashMap<>();
     private final TreeSet<Long> firstOffsets = new TreeSet<>();
+    private int peakSize;
     private long maxProducerId = -1;
     private long lastActivityOffset = -1;
+
+    /** Accounts for the memory of one table. It is called without the table's monitor. */
+    public interface Listener {
+        /** The table has a new entry. */
+        default void onAdded(ProducerTable table) {}
+
+        /** The table is no longer used. */
+        default void onDiscarded() {}
+    }
+
+    /** A table without a memory limit. */
+    public ProducerTable() {
+        this(new Listener() {});
+    }
+
+    public ProducerTable(Listener listener) {
+        this.listener = listener;
+    }
 
     /**
      * A transaction that an ABORT marker ended.
@@ -85,17 +105,23 @@ public final class ProducerTable {
     }
 
     private void put(ProducerEntry before, ProducerEntry after) {
-        if (before.firstOffset() != after.firstOffset()) {
-            firstOffsets.remove(before.firstOffset());
-            if (after.open()) {
-                firstOffsets.add(after.firstOffset());
+        boolean added;
+        synchronized (this) {
+            if (before.firstOffset() != after.firstOffset()) {
+                firstOffsets.remove(before.firstOffset());
+                if (after.open()) {
+                    firstOffsets.add(after.firstOffset());
+                }
             }
+            added = entries.put(after.producerId(), after) == null;
         }
-        entries.put(after.producerId(), after);
+        if (added) {
+            listener.onAdded(this);
+        }
     }
 
     /** What is known of a producer. */
-    ProducerEntry entry(long producerId) {
+    synchronized ProducerEntry entry(long producerId) {
         ProducerEntry entry = entries.get(producerId);
         return entry == null ? ProducerEntry.unknown(producerId) : entry;
     }
@@ -106,13 +132,13 @@ public final class ProducerTable {
         return entry.open() && entry.epoch() == BatchHeader.producerEpoch(buf, at);
     }
 
-    /** Every producer, in no order; a view of the table. */
-    public Collection<ProducerEntry> entries() {
-        return Collections.unmodifiableCollection(entries.values());
+    /** Every producer, in no order; a copy. */
+    public synchronized Collection<ProducerEntry> entries() {
+        return List.copyOf(entries.values());
     }
 
     /** Ids of all producers that are remembered. */
-    public Set<Long> ids() {
+    public synchronized Set<Long> ids() {
         return Set.copyOf(entries.keySet());
     }
 
@@ -133,7 +159,7 @@ public final class ProducerTable {
     }
 
     /** Producer ids with an open transaction and its first offset. */
-    public Map<Long, Long> open() {
+    public synchronized Map<Long, Long> open() {
         Map<Long, Long> open = new HashMap<>();
         for (ProducerEntry entry : entries.values()) {
             if (entry.open()) {
@@ -144,7 +170,7 @@ public final class ProducerTable {
     }
 
     /** Entries with an open transaction, by its first offset. */
-    public List<ProducerEntry> openEntries() {
+    public synchronized List<ProducerEntry> openEntries() {
         return entries.values().stream()
                 .filter(ProducerEntry::open)
                 .sorted(Comparator.comparingLong(ProducerEntry::firstOffset))
@@ -174,10 +200,59 @@ public final class ProducerTable {
      * @param expiryMs an entry whose last timestamp is at least this far in the past goes
      * @return how many went
      */
-    public int expire(long nowMs, long expiryMs) {
+    public synchronized int expire(long nowMs, long expiryMs) {
         int before = entries.size();
         entries.values().removeIf(entry -> !entry.open() && isOld(entry.lastTimestampMs(), nowMs, expiryMs));
+        shrinkIfHalved(before);
         return before - entries.size();
+    }
+
+    /** The number of producers without an open transaction. */
+    public synchronized int idleCount() {
+        return entries.size() - firstOffsets.size();
+    }
+
+    /**
+     * Expires the longest-idle producers early, never one with an open transaction. Offsets give the order, because clients choose the
+     * timestamps. An entry whose last marker raised the epoch has no offset, so those entries lose their proportional part by timestamp.
+     *
+     * @return the number of evicted producers
+     */
+    public synchronized int evictDownTo(int idleMax) {
+        int excess = idleCount() - idleMax;
+        if (excess <= 0) {
+            return 0;
+        }
+        List<ProducerEntry> written = new ArrayList<>();
+        List<ProducerEntry> marked = new ArrayList<>();
+        for (ProducerEntry entry : entries.values()) {
+            if (!entry.open()) {
+                (entry.batches().isEmpty() ? marked : written).add(entry);
+            }
+        }
+        written.sort(Comparator.comparingLong(
+                entry -> entry.batches().get(entry.batches().size() - 1).lastOffset()));
+        marked.sort(Comparator.comparingLong(ProducerEntry::lastTimestampMs));
+        int ofMarked = (int) ((long) excess * marked.size() / idleCount());
+        int before = entries.size();
+        marked.subList(0, ofMarked).forEach(entry -> entries.remove(entry.producerId()));
+        written.stream().limit(excess - ofMarked).forEach(entry -> entries.remove(entry.producerId()));
+        shrinkIfHalved(before);
+        return before - entries.size();
+    }
+
+    /** A hash map keeps its largest array, which no limit would count. */
+    private void shrinkIfHalved(int sizeBefore) {
+        peakSize = Math.max(peakSize, sizeBefore);
+        if (entries.size() < peakSize / 2) {
+            entries = new HashMap<>(entries);
+            peakSize = entries.size();
+        }
+    }
+
+    /** Ends the accounting of a table that is replaced or whose log is closed. */
+    public void discard() {
+        listener.onDiscarded();
     }
 
     private static boolean isOld(long timestampMs, long nowMs, long expiryMs) {
@@ -188,8 +263,8 @@ public final class ProducerTable {
     }
 
     /** Forgets every producer and transaction (the producer reset of a mirror that becomes writable); ids seen stay seen. */
-    public void reset() {
-        entries.clear();
+    public synchronized void reset() {
+        entries = new HashMap<>();
         firstOffsets.clear();
     }
 
@@ -197,17 +272,17 @@ public final class ProducerTable {
     @Override
     public boolean equals(Object other) {
         return other instanceof ProducerTable table
-                && entries.equals(table.entries)
+                && Set.copyOf(entries()).equals(Set.copyOf(table.entries()))
                 && maxProducerId == table.maxProducerId;
     }
 
     @Override
-    public int hashCode() {
+    public synchronized int hashCode() {
         return entries.hashCode();
     }
 
     @Override
-    public String toString() {
+    public synchronized String toString() {
         return "producers up to id " + maxProducerId + ": " + entries.values();
     }
 }
