@@ -5,37 +5,33 @@ import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.platform.Tasks;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Prints what a drain waits for as plain lines, where no live panel can be drawn. */
 final class DrainProgress {
-    private static final long INTERVAL_SECONDS = 3;
+    private static final long INTERVAL_MS = 3_000;
 
     private DrainProgress() {}
 
     /** @param connect opens a second connection, since the drain occupies the first */
     static <T> T during(Supplier<T> drain, Screen screen, Supplier<Wire> connect, String mirror) {
-        CountDownLatch done = new CountDownLatch(1);
-        CompletableFuture<Void> printing = CompletableFuture.runAsync(() -> print(done, screen, connect, mirror));
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        CompletableFuture<Void> printing = CompletableFuture.runAsync(
+                () -> print(done, screen, connect, mirror), Tasks.blocking("drain-progress"));
         try {
             return drain.get();
         } finally {
-            done.countDown();
+            done.complete(true);
             printing.join();
         }
     }
 
-    private static void print(CountDownLatch done, Screen screen, Supplier<Wire> connect, String mirror) {
-        try {
-            while (!done.await(INTERVAL_SECONDS, TimeUnit.SECONDS)) {
-                progress(connect, mirror).forEach(line -> screen.err().println(Printable.text(line)));
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    private static void print(CompletableFuture<Boolean> done, Screen screen, Supplier<Wire> connect, String mirror) {
+        while (!Tasks.completeOnTimeout(done.copy(), false, INTERVAL_MS).join()) {
+            progress(connect, mirror).forEach(line -> screen.err().println(Printable.text(line)));
         }
     }
 

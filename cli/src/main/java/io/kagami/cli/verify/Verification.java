@@ -17,6 +17,7 @@ import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.platform.Platform;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -27,8 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.Errors;
@@ -53,10 +52,12 @@ public final class Verification {
     private final Wire wire;
     private final VerifyScope scope;
     private final Consumer<Progress> onProgress;
-    private final long startNanos = System.nanoTime();
+    private final long startNanos = Platform.nanoTime();
     private final Deque<PartitionProgress> ready = new ArrayDeque<>();
     private final Queue<Delayed> delayed = new PriorityQueue<>(Comparator.comparingLong(Delayed::untilMs));
-    private final BlockingQueue<Outcome> outcomes = new LinkedBlockingQueue<>();
+    /** Guarded by itself. It holds at most one outcome per request in flight. */
+    private final Queue<Outcome> outcomes = new ArrayDeque<>();
+
     private final Map<PartitionProgress, Long> failingSinceMs = new HashMap<>();
     private List<PartitionProgress> partitions = List.of();
     private ClusterMetadata metadata;
@@ -186,7 +187,7 @@ public final class Verification {
         inFlight++;
         admitAtMs = Math.max(admitAtMs, (double) nowMs() - TICK_MS) + costMs(requested);
         if (leader < 0) {
-            outcomes.add(new Outcome(
+            deliver(new Outcome(
                     partition,
                     requested,
                     VerifyMirrorRecordsResponse.failed(
@@ -199,7 +200,7 @@ public final class Verification {
                 .exceptionally(failure -> VerifyMirrorRecordsResponse.failed(
                         Errors.NETWORK_EXCEPTION.code(),
                         "broker " + leader + " did not respond: " + Causes.rootMessage(failure)))
-                .thenAccept(response -> outcomes.add(new Outcome(partition, requested, response)));
+                .thenAccept(response -> deliver(new Outcome(partition, requested, response)));
     }
 
     private static VerifyMirrorRecordsResponse body(Reply reply) {
@@ -223,10 +224,28 @@ public final class Verification {
         return scope.bytesPerSecond() == 0 ? 0 : 1000.0 * size / scope.bytesPerSecond();
     }
 
+    private void deliver(Outcome outcome) {
+        synchronized (outcomes) {
+            outcomes.add(outcome);
+            outcomes.notifyAll();
+        }
+    }
+
+    /** Returns null if there is none within a tick. */
+    private Outcome pollOutcome() throws InterruptedException {
+        long deadlineMs = nowMs() + TICK_MS;
+        synchronized (outcomes) {
+            for (long leftMs = TICK_MS; outcomes.isEmpty() && leftMs > 0; leftMs = deadlineMs - nowMs()) {
+                outcomes.wait(leftMs);
+            }
+            return outcomes.poll();
+        }
+    }
+
     private void awaitOutcome() {
         Outcome outcome;
         try {
-            outcome = outcomes.poll(TICK_MS, TimeUnit.MILLISECONDS);
+            outcome = pollOutcome();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new Refused("The verification was interrupted after " + Numbers.bytes(bytes) + ".", e);
@@ -301,6 +320,6 @@ public final class Verification {
     }
 
     private long nowMs() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+        return TimeUnit.NANOSECONDS.toMillis(Platform.nanoTime() - startNanos);
     }
 }
