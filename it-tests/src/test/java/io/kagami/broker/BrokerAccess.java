@@ -3,7 +3,10 @@ package io.kagami.broker;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.log.disk.Disk;
+import io.kagami.mirror.fetch.FlightBudget;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.time.InstantSource;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
@@ -20,6 +23,26 @@ public final class BrokerAccess {
 
     public static RaftCluster cluster(Broker broker) {
         return broker.cluster();
+    }
+
+    /** The simulation has no HTTP listener to scrape. */
+    public static MeterRegistry metrics(Broker broker) {
+        return (MeterRegistry) field(broker, "registry");
+    }
+
+    /** The bytes that all mirrors hold of {@code mirror.fetch.in.flight.max.bytes}. No request or metric shows them. */
+    public static long fetchBytesInFlight(Broker broker) {
+        return ((FlightBudget) field(field(field(broker, "runningMirrors"), "engine"), "budget")).used();
+    }
+
+    private static Object field(Object owner, String name) {
+        try {
+            Field field = owner.getClass().getDeclaredField(name);
+            field.setAccessible(true);
+            return field.get(owner);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError(owner.getClass() + " has no field named " + name, e);
+        }
     }
 
     public static PartitionTable partitions(Broker broker) {

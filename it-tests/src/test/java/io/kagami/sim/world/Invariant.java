@@ -17,5 +17,27 @@ public enum Invariant {
     /** A deleted record does not return. */
     DELETION,
     /** A committed group offset is neither lost nor invented. */
-    GROUP_OFFSETS
+    GROUP_OFFSETS,
+    /** A mirrored batch has the offsets and bytes that the source served, and follows the batch that it followed there. */
+    IDENTICAL_BATCHES,
+    /** Whatever a mirror did not copy is in the ledger. */
+    NO_SILENT_GAP,
+    /** No offset is in a mirrored log twice. */
+    NO_DUPLICATE,
+    /** Leader epochs never fall, and a partition's epoch is at least that of its batches. */
+    LEADER_EPOCHS,
+    /** Only the mirror appends until a partition is released, and never afterwards. */
+    ONE_WRITER,
+    /** A released partition has a stored position, no open transaction, and one reset of its producers. */
+    CLEAN_STOP,
+    /** Visible records are truncated only with permission, a ledger entry and a salvage file. */
+    NO_UNASKED_TRUNCATION,
+    /** A synced offset lies within the log, and falls only for a reason. */
+    SYNCED_OFFSETS,
+    /** Mirror states change as specified, and batches are appended only in MIRRORING. */
+    MIRROR_STATES,
+    /** A lag of 0 was true at its stated time. */
+    HONEST_LAG,
+    /** After a drain, the destination equals the source, or the command has named the difference. */
+    COMPLETE_DRAIN
 }

@@ -33,6 +33,7 @@ public final class Machine {
     private long clockOffsetMs;
     private int changesUntilCrash;
     private Runnable crash;
+    private int powerLosses;
 
     Machine(Scheduler scheduler, Network network, String name, InetAddress address, List<String> mountPoints) {
         this.scheduler = scheduler;
@@ -76,9 +77,14 @@ public final class Machine {
     /** The peers hear nothing, and the disks lose what was not flushed. */
     public void losePower() {
         scheduler.trace().note(name, "loses power");
+        powerLosses++;
         network.power(address, false);
         processes.forEach(MachineProcess::kill);
         drives().forEach(drive -> drive.volume().losePower(random));
+    }
+
+    public int powerLosses() {
+        return powerLosses;
     }
 
     /** Runs the action in place of a later disk call that changes something. Null cancels it. */

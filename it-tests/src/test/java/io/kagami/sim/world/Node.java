@@ -7,6 +7,7 @@ import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.sim.disk.SimFileSystem;
 import io.kagami.sim.runtime.Scheduler;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -89,6 +90,16 @@ public final class Node {
     /** For checks, which must only read. The node must be ready. */
     public PartitionTable partitions() {
         return BrokerAccess.partitions(broker);
+    }
+
+    /** The node must be ready. */
+    public MeterRegistry metrics() {
+        return BrokerAccess.metrics(broker);
+    }
+
+    /** The node must be ready. */
+    public long fetchBytesInFlight() {
+        return BrokerAccess.fetchBytesInFlight(broker);
     }
 
     /** A node that ends by itself fails the simulation, unless this accepts the cause. */

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 class BadBatchSimulationTest {
     @Test
     void m20_kafka3510_noFlippedBitIsAppendedAndNoPartitionStaysFailedForIt() {
-        for (long seed : MirrorSimulationTest.seeds(60)) {
-            MirrorSimulationTest.World world = new MirrorSimulationTest.World(seed);
+        for (long seed : SimWorld.seeds(60)) {
+            SimWorld world = new SimWorld(seed);
             try {
                 world.source.flips = 0.2;
                 world.source.create("t0", 3);
@@ -40,8 +40,8 @@ class BadBatchSimulationTest {
     @Test
     void whatIsDamagedAtTheSourceIsPutAsideToTheOffsetAndAllElseIsCopied() {
         int crashes = 0;
-        for (long seed : MirrorSimulationTest.seeds(100)) {
-            MirrorSimulationTest.World world = new MirrorSimulationTest.World(seed);
+        for (long seed : SimWorld.seeds(100)) {
+            SimWorld world = new SimWorld(seed);
             try {
                 world.configs.put("bad.batch.policy", "quarantine");
                 world.source.create("t0", 2);
@@ -97,7 +97,7 @@ class BadBatchSimulationTest {
 
     @Test
     void theEndOfAPutAsideTailCountsAsReached() {
-        MirrorSimulationTest.World world = new MirrorSimulationTest.World(5);
+        SimWorld world = new SimWorld(5);
         world.configs.put("bad.batch.policy", "quarantine");
         world.source.create("t0", 1);
         SimSourceLog log = world.source.topics.get("t0").partitions.get(0);

@@ -17,7 +17,7 @@ class ClusterSwarmSimulationTest {
         Map<Seen, Integer> seen = new EnumMap<>(Seen.class);
         int drains = 0;
         int zeroLags = 0;
-        List<Long> seeds = MirrorSimulationTest.seeds(SEEDS_IN_THE_BUILD);
+        List<Long> seeds = SimWorld.seeds(SEEDS_IN_THE_BUILD);
         for (long seed : seeds) {
             ClusterWorld world = ClusterSwarm.run(seed);
             world.auditor.seen.forEach((situation, count) -> seen.merge(situation, count, Integer::sum));

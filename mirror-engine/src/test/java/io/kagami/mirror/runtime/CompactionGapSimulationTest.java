@@ -17,7 +17,7 @@ class CompactionGapSimulationTest {
     private static final Map<String, String> COMPACTED =
             Map.of("cleanup.policy", "compact", "delete.retention.ms", "60000");
 
-    private final MirrorSimulationTest.World world = new MirrorSimulationTest.World(99);
+    private final SimWorld world = new SimWorld(99);
     private SimSourceLog log;
 
     private void begin(Map<String, String> configs) {

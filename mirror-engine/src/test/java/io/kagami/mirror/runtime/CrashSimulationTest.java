@@ -9,7 +9,6 @@ import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.runtime.MirrorSimulationTest.World;
 import io.kagami.mirror.runtime.SimSourceLog.Batch;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import java.util.List;
@@ -25,8 +24,8 @@ import org.junit.jupiter.api.Test;
 class CrashSimulationTest {
     private static final int EVENTS_MAX = 3_000;
 
-    private static World mirrored(boolean byPattern) {
-        World world = new World(37);
+    private static SimWorld mirrored(boolean byPattern) {
+        SimWorld world = new SimWorld(37);
         if (!byPattern) {
             world.configs.remove("topics.include");
         }
@@ -41,7 +40,7 @@ class CrashSimulationTest {
         return world;
     }
 
-    private static boolean all(World world, Phase phase) {
+    private static boolean all(SimWorld world, Phase phase) {
         return world.broker.states.size() == 3
                 && world.broker.states.values().stream().allMatch(state -> state.phase() == phase);
     }
@@ -53,11 +52,11 @@ class CrashSimulationTest {
      * @param after what must hold, when the broker has been back for a while
      */
     static void endAtEachEvent(
-            Supplier<World> begin, Consumer<World> what, Predicate<World> done, Consumer<World> after) {
+            Supplier<SimWorld> begin, Consumer<SimWorld> what, Predicate<SimWorld> done, Consumer<SimWorld> after) {
         boolean late = false;
         for (int events = 0; !late; events++) {
             assertThat(events).isLessThan(EVENTS_MAX);
-            World world = begin.get();
+            SimWorld world = begin.get();
             what.accept(world);
             int[] left = {events};
             boolean[] over = new boolean[1];
@@ -82,10 +81,10 @@ class CrashSimulationTest {
 
     /** A command whose broker dies is done for all topics or for none, and asked again it succeeds. */
     private static void command(
-            Supplier<World> begin,
-            Function<World, CompletableFuture<List<TopicResult>>> command,
+            Supplier<SimWorld> begin,
+            Function<SimWorld, CompletableFuture<List<TopicResult>>> command,
             Phase to,
-            Consumer<World> after) {
+            Consumer<SimWorld> after) {
         endAtEachEvent(begin, world -> assertThat(command.apply(world)).isNotDone(), world -> all(world, to), world -> {
             assertThat(world.broker.topics.values().stream()
                             .map(LocalTopic::desired)
@@ -105,7 +104,7 @@ class CrashSimulationTest {
 
     @Test
     void m37_aStartIsDoneOrNotBegunAndMayBeRepeated() {
-        command(() -> mirrored(false), world -> world.start("t0", "t1"), Phase.MIRRORING, World::assertEqual);
+        command(() -> mirrored(false), world -> world.start("t0", "t1"), Phase.MIRRORING, SimWorld::assertEqual);
     }
 
     @Test
@@ -117,7 +116,7 @@ class CrashSimulationTest {
     void m37_aResumeIsDoneOrNotBegunAndMayBeRepeated() {
         command(
                 () -> {
-                    World world = mirrored(true);
+                    SimWorld world = mirrored(true);
                     world.command(Desired.PAUSED, "all");
                     world.run(3_000);
                     world.source.topics.values().forEach(topic -> topic.partitions.forEach(world.source::produce));
@@ -125,14 +124,14 @@ class CrashSimulationTest {
                 },
                 world -> world.command(Desired.MIRRORING, "all"),
                 Phase.MIRRORING,
-                World::assertEqual);
+                SimWorld::assertEqual);
     }
 
     @Test
     void m37_aRecoveryIsDoneOrNotBegunAndMayBeRepeated() {
         command(
                 () -> {
-                    World world = mirrored(true);
+                    SimWorld world = mirrored(true);
                     world.source
                             .topics
                             .values()
@@ -146,12 +145,12 @@ class CrashSimulationTest {
                 },
                 world -> world.recover("all"),
                 Phase.MIRRORING,
-                World::assertEqual);
+                SimWorld::assertEqual);
     }
 
     /** The source has lost records that are here, and there are replicas here that have them too. */
-    private static World uncleanlyLed() {
-        World world = new World(28);
+    private static SimWorld uncleanlyLed() {
+        SimWorld world = new SimWorld(28);
         world.broker.brokers.addAll(List.of(1, 2));
         world.source.create("t0", 1);
         world.broker.configs.put("t0", Map.of(ConfigRules.UNCLEAN_ELECTION, "true"));
@@ -164,7 +163,7 @@ class CrashSimulationTest {
         return world;
     }
 
-    private static void loseTheLastThree(World world) {
+    private static void loseTheLastThree(SimWorld world) {
         SimSourceLog log = world.source.randomLog();
         log.loseTail(3);
         log.lead(1 + log.leader % 3, 1);
@@ -173,7 +172,7 @@ class CrashSimulationTest {
 
     @Test
     void m28_whatAnUncleanElectionCutsIsCutOnceWheneverTheBrokerEnds() {
-        World calm = uncleanlyLed();
+        SimWorld calm = uncleanlyLed();
         long end = calm.broker.logs.values().iterator().next().end;
         loseTheLastThree(calm);
         calm.run(10_000);
@@ -217,8 +216,8 @@ class CrashSimulationTest {
     @Test
     void m30_whatALossOfPowerTakesIsFetchedAgain() {
         int lost = 0;
-        for (long seed : MirrorSimulationTest.seeds(20)) {
-            World world = new World(seed);
+        for (long seed : SimWorld.seeds(20)) {
+            SimWorld world = new SimWorld(seed);
             try {
                 world.source.create("t0", 3);
                 world.startMirror();
@@ -251,7 +250,7 @@ class CrashSimulationTest {
 
     @Test
     void m34_aDiskThatHangsForAMinuteFailsNothingAndGetsNothingTwice() {
-        World world = mirrored(true);
+        SimWorld world = mirrored(true);
         world.broker.logs.values().forEach(log -> log.loopFreeAt = world.sim.nowMs() + 60_000);
         for (int i = 0; i < 55; i++) {
             world.source.produce(world.source.randomLog());
@@ -266,7 +265,7 @@ class CrashSimulationTest {
 
     @Test
     void m38_whileNoStateCanBeWrittenDataIsCopiedOnAndWhatIsCommandedWaits() {
-        World world = mirrored(true);
+        SimWorld world = mirrored(true);
         world.broker.journal = 1;
         world.command(Desired.PAUSED, "t1");
         for (int i = 0; i < 10; i++) {
@@ -280,13 +279,13 @@ class CrashSimulationTest {
                 assertThat(state.phase()).isEqualTo(id.topic().equals("t1") ? Phase.PAUSED : Phase.MIRRORING));
     }
 
-    private static long total(World world) {
+    private static long total(SimWorld world) {
         return world.broker.logs.values().stream().mapToLong(log -> log.end).sum();
     }
 
     @Test
     void theRetryCountIsNotConsumedByReEvaluationHoweverOftenTheBrokerEnds() {
-        World world = mirrored(true);
+        SimWorld world = mirrored(true);
         SimSourceLog log = world.source.topics.get("t1").partitions.get(0);
         world.source.produce(log);
         Batch damaged = log.history.lastEntry().getValue();

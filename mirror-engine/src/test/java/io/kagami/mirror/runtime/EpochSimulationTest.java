@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Leader epochs of the source that run away from ours. */
 class EpochSimulationTest {
-    private final MirrorSimulationTest.World world = new MirrorSimulationTest.World(12);
+    private final SimWorld world = new SimWorld(12);
     private SimSourceLog log;
 
     private void begin() {

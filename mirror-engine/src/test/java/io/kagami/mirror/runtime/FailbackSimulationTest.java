@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Mirroring again after a stop, with records written here meanwhile. */
 class FailbackSimulationTest {
-    private final MirrorSimulationTest.World world = new MirrorSimulationTest.World(77);
+    private final SimWorld world = new SimWorld(77);
     private final MirrorPartition id;
     private final long common;
     private final long end;
@@ -123,7 +123,7 @@ class FailbackSimulationTest {
         for (int events = 0; events < 200; events++) {
             FailbackSimulationTest fresh = new FailbackSimulationTest();
             fresh.stoppedAt(common);
-            MirrorSimulationTest.World world = fresh.world;
+            SimWorld world = fresh.world;
             world.ledger.trouble = 0;
             SimLog here = world.broker.logs.get(fresh.id);
             Batch written = here.batches.get(end - 3);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** A mirror whose configuration changes while it runs. */
 class LiveConfigSimulationTest {
-    private final MirrorSimulationTest.World world = new MirrorSimulationTest.World(4711);
+    private final SimWorld world = new SimWorld(4711);
 
     private void begin(int batches, String... topics) {
         for (String topic : topics) {

@@ -9,7 +9,6 @@ import ch.qos.logback.core.read.ListAppender;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.fetch.FetcherWatch;
-import io.kagami.mirror.runtime.MirrorSimulationTest.World;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import java.util.HashSet;
@@ -22,8 +21,8 @@ import org.slf4j.LoggerFactory;
 class OutageSimulationTest {
     private static final long HOUR_MS = 3_600_000;
 
-    private static World mirrored(long seed, int partitions) {
-        World world = new World(seed);
+    private static SimWorld mirrored(long seed, int partitions) {
+        SimWorld world = new SimWorld(seed);
         world.source.create("t0", partitions);
         world.source.topics.get("t0").partitions.forEach(world.source::produce);
         world.startMirror();
@@ -32,24 +31,24 @@ class OutageSimulationTest {
         return world;
     }
 
-    private static void away(World world) {
+    private static void away(SimWorld world) {
         world.source.nodes.keySet().forEach(node -> {
             world.source.down.add(node);
             world.client.disconnect(node);
         });
     }
 
-    private static void assertUnfailed(World world) {
+    private static void assertUnfailed(SimWorld world) {
         assertThat(world.broker.states.values())
                 .allSatisfy(state -> assertThat(state.retryAttempt()).isZero())
                 .noneMatch(state -> state.phase() == Phase.FAILED);
     }
 
-    private static MirrorPartitionDescription only(World world) {
+    private static MirrorPartitionDescription only(SimWorld world) {
         return described(world).topics().get(0).partitions().get(0);
     }
 
-    private static double failed(World world) {
+    private static double failed(SimWorld world) {
         return world.registry
                 .get("kagami.mirror.partitions")
                 .tag("state", "FAILED")
@@ -57,13 +56,13 @@ class OutageSimulationTest {
                 .value();
     }
 
-    private static MirrorDescription described(World world) {
+    private static MirrorDescription described(SimWorld world) {
         return world.describe(true);
     }
 
     @Test
     void m2_theLeaderMovesAHundredTimesAndNoPartitionEverHasTwoFetchers() {
-        World world = mirrored(22, 3);
+        SimWorld world = mirrored(22, 3);
         List<SimSourceLog> logs = world.source.topics.get("t0").partitions;
         FetcherWatch seen = new FetcherWatch();
         Set<Integer> leaders = new HashSet<>();
@@ -88,7 +87,7 @@ class OutageSimulationTest {
     @Test
     void m12_withThePolicyHaltNothingIsCutForAGap() {
         for (int wait = 0; wait < 3000; wait += 100) {
-            World world = new World(wait);
+            SimWorld world = new SimWorld(wait);
             world.configs.put("retention.gap.policy", "halt");
             SimSourceLog there = world.source.create("t0", 1).partitions.get(0);
             world.source.produce(there);
@@ -116,7 +115,7 @@ class OutageSimulationTest {
     @Test
     void aLogThatGoesOfflineFailsItsPartitionInWhateverOrderTheNewsCome() {
         for (int seed = 0; seed < 200; seed++) {
-            World world = mirrored(seed, 1);
+            SimWorld world = mirrored(seed, 1);
             SimSourceLog there = world.source.topics.get("t0").partitions.get(0);
             SimLog here = world.broker.logs.values().iterator().next();
             for (int i = 0; i < 20; i++) {
@@ -136,7 +135,7 @@ class OutageSimulationTest {
 
     @Test
     void aFailureIsToldThoughTheDiskDoesNotTakeTheState() {
-        World world = new World(5);
+        SimWorld world = new SimWorld(5);
         world.configs.put("retention.gap.policy", "halt");
         SimSourceLog there = world.source.create("t0", 1).partitions.get(0);
         world.source.produce(there);
@@ -168,7 +167,7 @@ class OutageSimulationTest {
 
     @Test
     void m15_aSourceThatIsAwayForSixHoursIsAskedEveryFewSecondsAndNothingFailsOrGrows() {
-        World world = mirrored(15, 4);
+        SimWorld world = mirrored(15, 4);
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         Logger logger = (Logger) LoggerFactory.getLogger("io.kagami.mirror");
         logger.setLevel(Level.INFO);
@@ -206,7 +205,7 @@ class OutageSimulationTest {
 
     @Test
     void aLogThatCannotBeWrittenHereIsNamed() {
-        World world = mirrored(16, 1);
+        SimWorld world = mirrored(16, 1);
         world.broker.logs.values().iterator().next().offlineUntil = Long.MAX_VALUE;
         assertThat(described(world).sourceStatus())
                 .startsWith("connected; not mirroring because the destination log is offline (see the server log): t");
@@ -216,7 +215,7 @@ class OutageSimulationTest {
 
     @Test
     void m25_aQuotaOfTheSourceIsKeptToAndToldAndIsNoTimeout() {
-        World world = mirrored(25, 6);
+        SimWorld world = mirrored(25, 6);
         world.source.throttleMs = 5_000;
         world.run(10_000);
         int before = world.source.fetches;
@@ -239,7 +238,7 @@ class OutageSimulationTest {
 
     @Test
     void m48_overALinkThatFlapsFiftyTimesAllArrivesBetweenTwoFlaps() {
-        World world = mirrored(50, 3);
+        SimWorld world = mirrored(50, 3);
         for (int flap = 0; flap < 50; flap++) {
             away(world);
             world.source.topics.get("t0").partitions.forEach(world.source::produce);
@@ -255,7 +254,7 @@ class OutageSimulationTest {
 
     @Test
     void m48_fiveThousandPartitionsThatGoOnAtOnceKeepToTheBudgetAndChangeNoState() {
-        World world = new World(48);
+        SimWorld world = new SimWorld(48);
         world.configs.keySet().removeIf(key -> key.startsWith("fetch."));
         for (int i = 0; i < 5; i++) {
             world.source.create("t" + i, 1_000);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /** Topics of {@code priority.topics} catch up first. */
 class PrioritySimulationTest {
-    private final MirrorSimulationTest.World world = new MirrorSimulationTest.World(31);
+    private final SimWorld world = new SimWorld(31);
 
     private void begin() {
         world.configs.put("priority.topics", "t1");

@@ -75,6 +75,21 @@ class SimWorld {
         synced = new SimSynced(sim);
     }
 
+    static List<Long> seeds(int standard) {
+        String one = System.getProperty("seed");
+        if (one != null) {
+            return List.of(Long.parseLong(one));
+        }
+        long first = Long.getLong("seeds.from", 1);
+        List<Long> seeds = new ArrayList<>();
+        for (int i = 0; i < Integer.getInteger("seeds", standard); i++) {
+            seeds.add(first + i);
+        }
+        System.out.println(
+                "simulation seeds " + first + " to " + (first + seeds.size() - 1) + "; replay with -Dseed=N");
+        return seeds;
+    }
+
     void startMirror() {
         executor = sim.new SimExecutor();
         broker.mirrored(executor);

@@ -12,7 +12,6 @@ import io.kagami.mirror.core.Receipt.AbortedTransaction;
 import io.kagami.mirror.core.Receipt.PartitionReceipt;
 import io.kagami.mirror.core.ReceiptText;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.runtime.MirrorSimulationTest.World;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import java.util.HashMap;
 import java.util.List;
@@ -28,8 +27,8 @@ import org.junit.jupiter.params.provider.EnumSource.Mode;
 class StopSimulationTest {
     private static final int CRASHES_MAX = 6;
 
-    private static World mirrored(long seed, int produced) {
-        World world = new World(seed);
+    private static SimWorld mirrored(long seed, int produced) {
+        SimWorld world = new SimWorld(seed);
         world.source.create("t0", 2);
         world.source.create("t1", 1);
         world.startMirror();
@@ -41,14 +40,14 @@ class StopSimulationTest {
         return world;
     }
 
-    private static void kill(World world) {
+    private static void kill(SimWorld world) {
         for (int node = 1; node <= 3; node++) {
             world.source.down.add(node);
             world.client.disconnect(node);
         }
     }
 
-    private static Receipt.PartitionReceipt stopped(World world) {
+    private static Receipt.PartitionReceipt stopped(SimWorld world) {
         world.stop(Set.of(Permit.FORCE), "t1");
         world.run(5000);
         return world.ledger.receipts.values().iterator().next().partitions().get(0);
@@ -57,7 +56,7 @@ class StopSimulationTest {
     @Test
     void theReceiptOfAPausedPartitionAsksTheSourceAndKnowsNothingWithoutIt() {
         for (boolean dead : List.of(false, true)) {
-            World world = mirrored(31, 10);
+            SimWorld world = mirrored(31, 10);
             world.run(5000);
             world.command(Desired.PAUSED, "t1");
             world.run(3000);
@@ -74,7 +73,7 @@ class StopSimulationTest {
 
     @Test
     void aStopThatACrashInterruptedKnowsWhatIsMissingWhenTheSourceAnswers() {
-        World world = mirrored(33, 10);
+        SimWorld world = mirrored(33, 10);
         world.run(5000);
         world.stop(Set.of(), "t1");
         world.sim.run(1, () -> {});
@@ -92,7 +91,7 @@ class StopSimulationTest {
 
     @Test
     void aStopWithTheSourceDeadDoesNotSayThatNothingIsMissing() {
-        World world = mirrored(34, 10);
+        SimWorld world = mirrored(34, 10);
         world.run(5000);
         kill(world);
         world.run(3000);
@@ -105,7 +104,7 @@ class StopSimulationTest {
 
     @Test
     void aReceiptDoesNotTakeTheCopyBeforeForTheOneThatWasBegunAnew() {
-        World world = mirrored(32, 10);
+        SimWorld world = mirrored(32, 10);
         world.source.produce(world.source.topics.get("t1").partitions.get(0));
         world.run(5000);
         world.configs.put("throttle.rate", "1");
@@ -125,7 +124,7 @@ class StopSimulationTest {
 
     @Test
     void aRecopyThatHasCaughtUpDoesNotBlockAFailoverAfterARestart() {
-        World world = mirrored(32, 10);
+        SimWorld world = mirrored(32, 10);
         world.run(5000);
         world.recover("t1", Permit.RECOPY);
         world.run(10_000);
@@ -139,7 +138,7 @@ class StopSimulationTest {
 
     @Test
     void aDrainWaitsForATopicThatIsCopiedAnew() {
-        World world = mirrored(35, 10);
+        SimWorld world = mirrored(35, 10);
         world.run(5000);
         world.recover("t1", Permit.RECOPY);
 
@@ -158,17 +157,17 @@ class StopSimulationTest {
     }
 
     /** What was mirrored, seen from the outside when the stop is asked for; it may grow until the fetchers are gone. */
-    private static Map<MirrorPartition, Long> ends(World world) {
+    private static Map<MirrorPartition, Long> ends(SimWorld world) {
         Map<MirrorPartition, Long> ends = new HashMap<>();
         world.broker.logs.forEach((id, log) -> ends.put(id, log.end));
         return ends;
     }
 
-    private static void assertStopped(World world, String... topics) {
+    private static void assertStopped(SimWorld world, String... topics) {
         assertStopped(world, 1, topics);
     }
 
-    private static void assertStopped(World world, int times, String... topics) {
+    private static void assertStopped(SimWorld world, int times, String... topics) {
         for (String topic : topics) {
             List<Receipt> receipts = world.ledger.receipts.values().stream()
                     .filter(receipt -> receipt.topic().equals(topic))
@@ -184,7 +183,7 @@ class StopSimulationTest {
         }
     }
 
-    private static void assertStopped(World world, MirrorPartition id, Receipt receipt) {
+    private static void assertStopped(SimWorld world, MirrorPartition id, Receipt receipt) {
         String what = id + ", seed " + world.sim.seed;
         SimLog log = world.broker.logs.get(id);
         assertThat(world.broker.states.get(id).phase()).as(what).isEqualTo(Phase.STOPPED);
@@ -218,9 +217,9 @@ class StopSimulationTest {
     @Test
     void aStopEndsTheSameWhateverCrashesOrFailsOnTheWay() {
         int crashes = 0;
-        for (long seed : MirrorSimulationTest.seeds(200)) {
+        for (long seed : SimWorld.seeds(200)) {
             try {
-                World world = mirrored(seed, new java.util.Random(seed).nextInt(15));
+                SimWorld world = mirrored(seed, new java.util.Random(seed).nextInt(15));
                 world.broker.trouble = 0.05;
                 world.ledger.trouble = 0.05;
                 Map<MirrorPartition, Long> before = ends(world);
@@ -264,7 +263,7 @@ class StopSimulationTest {
         // the same stop again and again, with the crash one event later each time, until it came too late
         long seed = 4_711;
         for (int events = 0; ; events++) {
-            World world = mirrored(seed, 12);
+            SimWorld world = mirrored(seed, 12);
             CompletableFuture<List<TopicResult>> answer = world.command(Desired.STOPPED, "all");
             int[] left = {events};
             world.sim.run(3_000, () -> {
@@ -294,7 +293,7 @@ class StopSimulationTest {
             mode = Mode.EXCLUDE,
             names = {"STOPPING", "STOPPED"})
     void m28_aFailoverWithTheSourceDeadEndsFromEveryStateThatTheBrokerWasKilledIn(Phase phase) {
-        World world = mirrored(28, 10);
+        SimWorld world = mirrored(28, 10);
         kill(world);
         world.executor.crash();
         String error = phase == Phase.FAILED ? "it had failed" : null;
@@ -310,8 +309,8 @@ class StopSimulationTest {
 
     @Test
     void aSecondStopOfATopicThatWasStartedAgainIsANewStopWhateverCrashes() {
-        for (long seed : MirrorSimulationTest.seeds(20)) {
-            World world = mirrored(seed, 10);
+        for (long seed : SimWorld.seeds(20)) {
+            SimWorld world = mirrored(seed, 10);
             try {
                 for (int stop = 1; stop <= 3; stop++) {
                     world.command(Desired.STOPPED, "all");
@@ -344,7 +343,7 @@ class StopSimulationTest {
 
     @Test
     void aTopicOfWhichItIsNotKnownHowItStandsIsStoppedByForceOnlyAndTheOthersOfTheCommandAreStopped() {
-        World world = mirrored(5, 5);
+        SimWorld world = mirrored(5, 5);
         kill(world);
         world.source.create("t2", 1);
         MirrorPartition unsure = world.broker.logs.keySet().stream()
@@ -379,7 +378,7 @@ class StopSimulationTest {
 
     @Test
     void aDrainWaitsUntilTheSourceStandsStillAndThenNothingIsBehind() {
-        World world = mirrored(6, 5);
+        SimWorld world = mirrored(6, 5);
         CompletableFuture<List<TopicResult>> answer = world.stop(Set.of(Permit.DRAIN), "all");
         for (int i = 0; i < 10; i++) {
             world.source.produce(world.source.topics.get("t0").partitions.get(0));
@@ -396,7 +395,7 @@ class StopSimulationTest {
 
     @Test
     void aDrainThatCannotEndIsRefusedWithReasonsAndTheTopicIsMirroredOn() {
-        World world = mirrored(7, 5);
+        SimWorld world = mirrored(7, 5);
         CompletableFuture<List<TopicResult>> answer = world.stop(Set.of(Permit.DRAIN), "all");
         for (int i = 0; i < 50; i++) {
             world.source.produce(world.source.topics.get("t0").partitions.get(1));
@@ -417,7 +416,7 @@ class StopSimulationTest {
 
     @Test
     void aFailureForGoodDoesNotHoldUpAStop() {
-        World world = mirrored(8, 5);
+        SimWorld world = mirrored(8, 5);
         world.source.clusterId = "another-cluster";
         for (int node = 1; node <= 3; node++) {
             world.client.disconnect(node);
@@ -438,7 +437,7 @@ class StopSimulationTest {
 
     @Test
     void aRecoverThatTheSourceDoesNotAnswerMakesNoStopHarder() {
-        World world = mirrored(8, 5);
+        SimWorld world = mirrored(8, 5);
         world.source.topics.remove("t1");
         world.run(10_000);
         assertThat(world.phase("t1")).isEqualTo(Phase.FAILED);
@@ -458,7 +457,7 @@ class StopSimulationTest {
 
     @Test
     void aDrainAbortsNoTransactionThatIsOpenAtTheSource() {
-        World world = mirrored(9, 5);
+        SimWorld world = mirrored(9, 5);
         world.broker.openTransaction = 3;
         CompletableFuture<List<TopicResult>> answer = world.stop(Set.of(Permit.DRAIN), "t0");
         world.run(40_000);
@@ -475,7 +474,7 @@ class StopSimulationTest {
 
     @Test
     void whatCannotBeDrainedIsRefusedAtOnce() {
-        World world = mirrored(10, 5);
+        SimWorld world = mirrored(10, 5);
         world.command(Desired.PAUSED, "t1");
         world.run(2_000);
         CompletableFuture<List<TopicResult>> answer = world.stop(Set.of(Permit.DRAIN), "t1");

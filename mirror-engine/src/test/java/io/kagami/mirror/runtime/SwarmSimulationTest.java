@@ -26,7 +26,7 @@ class SwarmSimulationTest {
         int zeroLags = 0;
         int rangesAhead = 0;
         boolean chosen = System.getProperty("seed") != null || System.getProperty("seeds") != null;
-        for (long seed : chosen ? MirrorSimulationTest.seeds(0) : IN_THE_BUILD) {
+        for (long seed : chosen ? SimWorld.seeds(0) : IN_THE_BUILD) {
             SimWorld world = Swarm.run(seed);
             appends += world.broker.appends;
             drains += world.claims.drains;

@@ -8,7 +8,6 @@ import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.runtime.MirrorSimulationTest.World;
 import io.kagami.mirror.runtime.SimSource.SimTopic;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.TopicResult;
@@ -21,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Which topic is which: starts on names that are taken here, sources that give their topics no ids, or not yet. */
 class TopicSimulationTest {
-    private final World world = new World(11);
+    private final SimWorld world = new SimWorld(11);
 
     private TopicResult start(String word) {
         CompletableFuture<List<TopicResult>> answer = world.start(word);

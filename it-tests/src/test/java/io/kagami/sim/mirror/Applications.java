@@ -1,0 +1,201 @@
+package io.kagami.sim.mirror;
+
+import io.kagami.sim.client.Admin;
+import io.kagami.sim.client.Client;
+import io.kagami.sim.client.Records;
+import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.world.Machine;
+import io.kagami.sim.world.World;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
+import org.apache.kafka.common.message.EndTxnRequestData;
+import org.apache.kafka.common.message.EndTxnResponseData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+
+/** What clients do on the destination. Each call retries retriable errors for a while, and throws the others as {@link RequestFailed}. */
+public final class Applications {
+    private static final long PATIENCE_MS = 30_000;
+    private static final int TRANSACTION_TIMEOUT_MS = 600_000;
+    /** The last version for clients. */
+    private static final int ADD_PARTITIONS_VERSION = 3;
+    /** The last version without the epoch bumps of KIP-890. */
+    private static final int END_TXN_VERSION = 4;
+    /** The last version that names topics. */
+    private static final int OFFSET_COMMIT_VERSION = 9;
+    /** The last version for a single group. */
+    private static final int OFFSET_FETCH_VERSION = 7;
+
+    public final Client client;
+    public final Admin admin;
+    public final Records records;
+    private final World world;
+
+    /** An open transaction. */
+    public record Transaction(String id, long producerId, short epoch) {}
+
+    Applications(World world) {
+        this.world = world;
+        this.client = new Client(world, "application", Duration.ofSeconds(10));
+        this.admin = new Admin(client);
+        this.records = new Records(client);
+    }
+
+    /** Writes one record and returns its offset. */
+    public long produce(String topic, int partition) {
+        return retry(() -> records.produce(
+                new TopicPartition(topic, partition), null, MemoryRecords.withRecords(Compression.NONE, newRecord())));
+    }
+
+    private SimpleRecord newRecord() {
+        return new SimpleRecord(Machine.EPOCH_MS + world.scheduler().nowMs(), new byte[1], new byte[10]);
+    }
+
+    /** Opens a transaction with one record. */
+    public Transaction begin(String id, String topic, int partition) {
+        InitProducerIdResponseData producer = retry(() -> {
+            var response = client.send(
+                    client.coordinator((byte) 1, id),
+                    new InitProducerIdRequestData()
+                            .setTransactionalId(id)
+                            .setTransactionTimeoutMs(TRANSACTION_TIMEOUT_MS),
+                    InitProducerIdResponseData.class);
+            return checked(response.errorCode(), response);
+        });
+        var add = new AddPartitionsToTxnRequestData()
+                .setV3AndBelowTransactionalId(id)
+                .setV3AndBelowProducerId(producer.producerId())
+                .setV3AndBelowProducerEpoch(producer.producerEpoch());
+        add.v3AndBelowTopics()
+                .add(new AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic()
+                        .setName(topic)
+                        .setPartitions(List.of(partition)));
+        retry(() -> checked(
+                client.send(
+                                client.coordinator((byte) 1, id),
+                                add,
+                                ADD_PARTITIONS_VERSION,
+                                AddPartitionsToTxnResponseData.class)
+                        .resultsByTopicV3AndBelow()
+                        .find(topic)
+                        .resultsByPartition()
+                        .find(partition)
+                        .partitionErrorCode(),
+                id));
+        retry(() -> records.produce(
+                new TopicPartition(topic, partition),
+                id,
+                MemoryRecords.withTransactionalRecords(
+                        Compression.NONE, producer.producerId(), producer.producerEpoch(), 0, newRecord())));
+        return new Transaction(id, producer.producerId(), producer.producerEpoch());
+    }
+
+    public void end(Transaction open, boolean commit) {
+        var request = new EndTxnRequestData()
+                .setTransactionalId(open.id())
+                .setProducerId(open.producerId())
+                .setProducerEpoch(open.epoch())
+                .setCommitted(commit);
+        retry(() -> checked(
+                client.send(client.coordinator((byte) 1, open.id()), request, END_TXN_VERSION, EndTxnResponseData.class)
+                        .errorCode(),
+                open));
+    }
+
+    /** Commits without membership, and with empty metadata. */
+    public void commit(String group, String topic, int partition, long offset) {
+        var request = new OffsetCommitRequestData()
+                .setGroupId(group)
+                .setTopics(List.of(new OffsetCommitRequestData.OffsetCommitRequestTopic()
+                        .setName(topic)
+                        .setPartitions(List.of(new OffsetCommitRequestData.OffsetCommitRequestPartition()
+                                .setPartitionIndex(partition)
+                                .setCommittedOffset(offset)))));
+        retry(() -> checked(
+                client.send(
+                                client.coordinator((byte) 0, group),
+                                request,
+                                OFFSET_COMMIT_VERSION,
+                                OffsetCommitResponseData.class)
+                        .topics()
+                        .get(0)
+                        .partitions()
+                        .get(0)
+                        .errorCode(),
+                group));
+    }
+
+    /** Returns -1 if the group has no offset. */
+    public long committed(String group, String topic, int partition) {
+        var request = new OffsetFetchRequestData()
+                .setGroupId(group)
+                .setTopics(List.of(new OffsetFetchRequestData.OffsetFetchRequestTopic()
+                        .setName(topic)
+                        .setPartitionIndexes(List.of(partition))));
+        return retry(() -> {
+            var response = client.send(
+                    client.coordinator((byte) 0, group), request, OFFSET_FETCH_VERSION, OffsetFetchResponseData.class);
+            var row = checked(response.errorCode(), response)
+                    .topics()
+                    .get(0)
+                    .partitions()
+                    .get(0);
+            return checked(row.errorCode(), row).committedOffset();
+        });
+    }
+
+    /** @param value null deletes the key */
+    public void alterConfig(ConfigResource.Type type, String name, String key, String value) {
+        var resource = new IncrementalAlterConfigsRequestData.AlterConfigsResource()
+                .setResourceType(type.id())
+                .setResourceName(name);
+        resource.configs()
+                .add(new IncrementalAlterConfigsRequestData.AlterableConfig()
+                        .setName(key)
+                        .setValue(value)
+                        .setConfigOperation((byte) (value == null ? 1 : 0)));
+        var request = new IncrementalAlterConfigsRequestData();
+        request.resources().add(resource);
+        retry(() -> {
+            var result = client.sendToAny(request, IncrementalAlterConfigsResponseData.class)
+                    .responses()
+                    .get(0);
+            return checked(result.errorCode(), result);
+        });
+    }
+
+    private static <T> T checked(short errorCode, T result) {
+        RequestFailed.check(errorCode, result);
+        return result;
+    }
+
+    public <T> T retry(Supplier<T> attempt) {
+        long deadlineMs = world.scheduler().nowMs() + PATIENCE_MS;
+        while (true) {
+            try {
+                return attempt.get();
+            } catch (RequestFailed e) {
+                if (!(e.error().exception() instanceof RetriableException)
+                        || world.scheduler().nowMs() >= deadlineMs) {
+                    throw e;
+                }
+                client.backOff();
+            }
+        }
+    }
+}

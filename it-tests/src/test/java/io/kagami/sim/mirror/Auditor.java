@@ -1,0 +1,180 @@
+package io.kagami.sim.mirror;
+
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.group.GroupRecord;
+import io.kagami.broker.partition.Partition;
+import io.kagami.broker.partition.PartitionTable;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.sim.source.Source;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Node;
+import io.kagami.sim.world.Violation;
+import io.kagami.sim.world.World;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Follows the real logs of all ready nodes, and has each change checked. It runs at a short interval and around faults and commands, so it misses only
+ * what is undone between two audits. The first violation ends the run.
+ */
+public final class Auditor {
+    private static final long INTERVAL_MS = 20;
+    private static final Set<String> STORES =
+            Set.of(OwnTopics.MIRROR_STATE, OwnTopics.MIRROR_LEDGER, "__consumer_offsets");
+
+    private final World world;
+    private final Source source;
+    private final Stores stores = new Stores(this);
+    private final Claims claims;
+    private final Map<List<?>, ReplicaLog> logs = new HashMap<>();
+    private final Map<List<?>, PartitionAudit> partitions = new HashMap<>();
+    private final Set<Invariant> waived = EnumSet.noneOf(Invariant.class);
+    private final List<Runnable> checks = new ArrayList<>();
+    private final List<Runnable> commits = new ArrayList<>();
+    private ClusterImage image;
+    private boolean auditing;
+
+    /** One replica at the moment of an audit, with its node's own metadata. */
+    record Sighting(
+            Node node, TopicImage topic, Partition replica, ReplicaLog log, ReplicaLog.Change change, boolean leads) {}
+
+    Auditor(World world, Source source) {
+        this.world = world;
+        this.source = source;
+        this.claims = new Claims(this, source);
+        tick();
+    }
+
+    private void tick() {
+        audit();
+        world.scheduler().after(INTERVAL_MS, this::tick);
+    }
+
+    /** Only for a scenario that breaks a promise's precondition on purpose, for example by rolling back a disk. */
+    public void waive(Invariant invariant) {
+        waived.add(invariant);
+    }
+
+    /** Adds a check to the end of every audit. It must not wait. */
+    public void always(Runnable check) {
+        checks.add(check);
+    }
+
+    public void require(boolean holds, Invariant invariant, Supplier<String> otherwise) {
+        if (!holds && !waived.contains(invariant)) {
+            Violation violation = new Violation(invariant, otherwise.get(), null);
+            // A future may swallow the exception.
+            world.scheduler().fail(violation);
+            throw violation;
+        }
+    }
+
+    public Stores stores() {
+        return stores;
+    }
+
+    public Claims claims() {
+        return claims;
+    }
+
+    /** The newest image that any ready node has had. */
+    public ClusterImage image() {
+        return image;
+    }
+
+    /** Null if the node has never had that replica. */
+    public ReplicaLog log(int node, TopicImage topic, int partition) {
+        ReplicaLog log = logs.get(List.of(node, topic.id(), topic.incarnation(), partition));
+        return log != null && log.loaded() ? log : null;
+    }
+
+    PartitionAudit partition(TopicImage topic, int partition) {
+        return partitions.computeIfAbsent(
+                List.of(topic.id(), topic.incarnation(), partition),
+                key -> new PartitionAudit(this, source, partition));
+    }
+
+    public void audit() {
+        if (auditing) {
+            return;
+        }
+        auditing = true;
+        try {
+            claims.recordEnds();
+            List<Sighting> sightings = new ArrayList<>();
+            world.nodes().stream().filter(Node::ready).forEach(node -> look(node, sightings));
+            image = Objects.requireNonNullElse(world.image(), image);
+            sightings.sort(Comparator.comparing(sighting -> !sighting.leads()));
+            sightings.forEach(sighting ->
+                    partition(sighting.topic(), sighting.replica().partition()).check(sighting));
+            commits.forEach(Runnable::run);
+            commits.clear();
+            checks.forEach(Runnable::run);
+        } finally {
+            auditing = false;
+        }
+    }
+
+    private void look(Node node, List<Sighting> sightings) {
+        PartitionTable table = node.partitions();
+        for (TopicImage topic : table.image().topics().values()) {
+            boolean store = STORES.contains(topic.name());
+            boolean compacted =
+                    topic.configs().getOrDefault("cleanup.policy", "").contains("compact");
+            for (int number = 0;
+                    number < topic.partitions() && (store || !topic.name().startsWith("__"));
+                    number++) {
+                Partition replica = table.replica(topic.name(), number).orElse(null);
+                if (replica == null
+                        || !replica.topicId().equals(topic.id())
+                        || topic.partition(number).offline().contains(node.id())) {
+                    continue;
+                }
+                ReplicaLog log = logs.computeIfAbsent(
+                        List.of(node.id(), topic.id(), topic.incarnation(), number), key -> new ReplicaLog());
+                ReplicaLog.Change change = log.follow(replica.view(), compacted);
+                boolean leads = table.get(topic.name(), number).isPresent() && isNewest(topic, number);
+                if (!log.shows(replica.view())) {
+                    continue;
+                }
+                if (!store) {
+                    sightings.add(new Sighting(node, topic, replica, log, change, leads));
+                } else if (leads) {
+                    stores.follow(new TopicPartition(topic.name(), number), log);
+                }
+            }
+        }
+    }
+
+    /** False on a node that has not heard of the last election. */
+    private boolean isNewest(TopicImage topic, int number) {
+        TopicImage newest = image == null ? null : image.topics().get(topic.name());
+        return newest == null
+                || number >= newest.partitions()
+                || newest.partition(number).electedEpoch()
+                        <= topic.partition(number).electedEpoch();
+    }
+
+    /** The source's commits are recognized by their metadata. They are judged when the logs have been read. */
+    void committed(GroupRecord.Offset offset, GroupRecord.Commit before) {
+        commits.add(() -> {
+            TopicImage topic = image.topics().get(offset.topic());
+            if (topic != null
+                    && offset.partition() < topic.partitions()
+                    && offset.value().metadata().equals("of " + offset.groupId())) {
+                boolean changed = source.groups.changed(offset.groupId(), new At(offset.topic(), offset.partition()));
+                partition(topic, offset.partition()).checkCommit(topic, offset, changed ? null : before);
+            }
+        });
+    }
+}

@@ -1,0 +1,155 @@
+package io.kagami.sim.mirror;
+
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.group.GroupRecord;
+import io.kagami.mirror.core.GroupRules.There;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.sim.mirror.ReplicaLog.Stored;
+import io.kagami.sim.source.Source;
+import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.source.SourceLog.Batch;
+import io.kagami.sim.world.Invariant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Checks what the mirror reports against what the source really has. */
+public final class Claims {
+    /** The longest time for which a former leader or a lagging high watermark misreports a log. */
+    private static final long MISREPORTED_MS = 5_100;
+
+    private final Auditor auditor;
+    private final Source source;
+    /** The end offset of each source log over time. */
+    private final Map<SourceLog, NavigableMap<Long, Long>> ends = new HashMap<>();
+
+    private final Map<SourceLog, Long> reliableFromMs = new HashMap<>();
+    private int zeroLags;
+
+    Claims(Auditor auditor, Source source) {
+        this.auditor = auditor;
+        this.source = source;
+    }
+
+    /** How many lags of 0 were checked. */
+    public int zeroLags() {
+        return zeroLags;
+    }
+
+    void recordEnds() {
+        for (Source.Topic topic : source.known.values()) {
+            for (SourceLog log : topic.partitions) {
+                NavigableMap<Long, Long> history = ends.computeIfAbsent(log, key -> new TreeMap<>(Map.of(-1L, 0L)));
+                long before = history.lastEntry().getValue();
+                if (log.end != before) {
+                    history.put(source.env.nowMs(), log.end);
+                }
+                if (log.end < before || log.hidden > 0 || log.zombie != null) {
+                    misreported(log);
+                }
+            }
+        }
+    }
+
+    /** The source itself reports a wrong end for this log for a while, or has lost its tail. */
+    public void misreported(SourceLog log) {
+        reliableFromMs.put(log, source.env.nowMs() + MISREPORTED_MS);
+    }
+
+    /** @param requestedAtMs the description is not older than this */
+    void checkLags(MirrorDescription description, long requestedAtMs) {
+        for (MirrorTopicDescription topic : description.topics()) {
+            for (MirrorPartitionDescription partition : topic.partitions()) {
+                for (SourceLog log : partition.lag() == 0
+                        ? source.origins(topic.topic(), topic.topicId(), partition.partition())
+                        : List.<SourceLog>of()) {
+                    long atMs = requestedAtMs - partition.measuredAgoMs();
+                    Map.Entry<Long, Long> end = ends.get(log).lowerEntry(atMs);
+                    if (end != null
+                            && !log.understated.contains(partition.sourceOffset())
+                            && atMs >= reliableFromMs.getOrDefault(log, 0L)) {
+                        zeroLags++;
+                        long last = end.getValue() - 1;
+                        auditor.require(
+                                last < partition.destinationOffset()
+                                        || auditor.stores()
+                                                .inLedger(topic.topicId(), partition.partition(), last, last),
+                                Invariant.HONEST_LAG,
+                                () -> topic.topic() + " reports " + partition + ", but the source ended at "
+                                        + end.getValue());
+                    }
+                }
+            }
+        }
+    }
+
+    /** @param response of a drain that has just succeeded for the topic, while the source has not changed since */
+    public void checkDrained(String name, MirrorResponse response) {
+        String said = response.topics().stream()
+                        .filter(result -> result.topic().equals(name))
+                        .map(TopicResult::errorMessage)
+                        .toList()
+                + " " + response.warnings();
+        TopicImage local = auditor.image().topics().get(name);
+        Source.Topic topic = source.topics.get(name);
+        require(
+                topic != null && source.origins(name, local.sourceTopicId(), 0).contains(topic.partitions.get(0)),
+                name + " is not the source's topic",
+                said);
+        require(topic.partitions.size() == local.partitions(), name + " lacks partitions", said);
+        for (int partition = 0; partition < local.partitions(); partition++) {
+            checkRecords(local, partition, topic.partitions.get(partition), said);
+            checkGroups(new At(name, partition), said);
+        }
+        source.configs
+                .getOrDefault(name, Map.of())
+                .forEach((key, value) -> require(
+                        value.equals(local.configs().get(key)) || said.contains(key),
+                        name + " has another " + key,
+                        said));
+    }
+
+    private void checkRecords(TopicImage local, int partition, SourceLog log, String said) {
+        PartitionAudit audit = auditor.partition(local, partition);
+        for (Batch batch : log.history.tailMap(log.start).values()) {
+            Stored copy = audit.leader().batches().get(batch.base());
+            boolean named = said.contains("ledger")
+                    && auditor.stores().inLedger(local.id(), partition, batch.base(), batch.next() - 1);
+            require(
+                    batch.removed() || named || (copy != null && batch.same(audit.origin(copy))),
+                    local.name() + "-" + partition + " lacks " + batch,
+                    said);
+        }
+    }
+
+    private void checkGroups(At at, String said) {
+        Map<String, GroupRecord.Commit> offsets = auditor.stores().offsets(at.topic(), at.partition());
+        Set<String> groups = new TreeSet<>(source.groups.committed.keySet());
+        groups.addAll(offsets.keySet());
+        for (String group : groups) {
+            There there = source.groups.committed.getOrDefault(group, Map.of()).get(at);
+            GroupRecord.Commit local = offsets.get(group);
+            // An offset that only a destination client has committed is not the mirror's.
+            boolean equal = there == null
+                    ? local == null || local.metadata().isEmpty()
+                    : local != null && local.offset() == there.offset();
+            require(
+                    equal || said.contains(group),
+                    group + " has " + local + " in " + at + " and " + there + " on the source",
+                    said);
+        }
+    }
+
+    private void require(boolean holds, String detail, String said) {
+        auditor.require(holds, Invariant.COMPLETE_DRAIN, () -> detail + "; the drain said " + said);
+    }
+}

@@ -1,0 +1,254 @@
+package io.kagami.sim.mirror;
+
+import io.kagami.broker.core.mirror.LedgerJson;
+import io.kagami.cli.CliAccess;
+import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Receipt;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.JsonText;
+import io.kagami.protocol.MirrorMessages;
+import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
+import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.PrivateMessage;
+import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.Transports;
+import io.kagami.protocol.client.ClientOptions;
+import io.kagami.protocol.client.ClusterClient;
+import io.kagami.protocol.client.NettyClusterClient;
+import io.kagami.protocol.client.Reply;
+import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.world.Machine;
+import io.kagami.sim.world.MachineProcess;
+import io.kagami.sim.world.World;
+import io.netty.channel.EventLoopGroup;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * The operator's requests about one mirror. Each blocks, makes one attempt on a connection of its own, and returns the response with its error codes.
+ * Only a missing response is thrown, as {@link RequestFailed}.
+ */
+public final class Operator {
+    private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+    private static final int FRAME_BYTES_MAX = 64 << 20;
+
+    private final World world;
+    private final String mirror;
+    private final Auditor auditor;
+    private final Machine machine;
+    private final MachineProcess process;
+    private final EventLoopGroup loops;
+
+    /** How a run of the CLI ended. */
+    public record CliResult(int exitCode, String out, String err) {
+        public Map<?, ?> json() {
+            return (Map<?, ?>) JsonText.read(out);
+        }
+    }
+
+    Operator(World world, String mirror, Auditor auditor) {
+        this.world = world;
+        this.mirror = mirror;
+        this.auditor = auditor;
+        this.machine = world.newMachine("operator");
+        this.process = machine.newProcess("operator");
+        this.loops = process.call(() -> Transports.newGroup(1, "io"));
+    }
+
+    /** The error of the whole command, or else the first of a topic; 0 if there is none. */
+    public static short errorOf(MirrorResponse response) {
+        return response.errorCode() != 0
+                ? response.errorCode()
+                : response.topics().stream()
+                        .map(TopicResult::errorCode)
+                        .filter(code -> code != 0)
+                        .findFirst()
+                        .orElse((short) 0);
+    }
+
+    /** Asserts that the command has succeeded for every topic. */
+    public static MirrorResponse ok(MirrorResponse response) {
+        if (errorOf(response) != 0) {
+            throw new AssertionError("The command failed: " + response);
+        }
+        return response;
+    }
+
+    /** Runs blocking calls in the background. An exception completes the future and does not fail the run. */
+    public <T> CompletableFuture<T> async(Callable<T> calls) {
+        return process.start("async", calls);
+    }
+
+    public MirrorResponse create(Map<String, String> configs) {
+        return send(
+                PrivateApi.CREATE_CLUSTER_MIRROR,
+                new CreateClusterMirrorRequest(mirror, configs),
+                MirrorResponse.class);
+    }
+
+    /** @param value null deletes the key */
+    public MirrorResponse alter(String key, String value) {
+        return send(
+                PrivateApi.ALTER_CLUSTER_MIRROR,
+                new MirrorMessages.AlterClusterMirrorRequest(mirror, Collections.singletonMap(key, value)),
+                MirrorResponse.class);
+    }
+
+    public MirrorResponse delete() {
+        return send(PrivateApi.DELETE_CLUSTER_MIRROR, new DeleteClusterMirrorRequest(mirror), MirrorResponse.class);
+    }
+
+    public MirrorResponse start(String topics, Permit... permits) {
+        return command(PrivateApi.START_MIRROR_TOPICS, request(topics, permits));
+    }
+
+    public MirrorResponse pause(String topics) {
+        return command(PrivateApi.PAUSE_MIRROR_TOPICS, request(topics));
+    }
+
+    public MirrorResponse resume(String topics) {
+        return command(PrivateApi.RESUME_MIRROR_TOPICS, request(topics));
+    }
+
+    public MirrorResponse stop(String topics, Permit... permits) {
+        return command(PrivateApi.STOP_MIRROR_TOPICS, request(topics, permits));
+    }
+
+    public MirrorResponse drain(String topics, long timeoutMs) {
+        return command(
+                PrivateApi.STOP_MIRROR_TOPICS,
+                request(topics, List.of(Permit.DRAIN.option(), MirrorTopicsRequest.TIMEOUT_OPTION + timeoutMs)));
+    }
+
+    public MirrorResponse recover(String topics, Permit... permits) {
+        return command(PrivateApi.RECOVER_MIRROR_TOPICS, request(topics, permits));
+    }
+
+    public MirrorResponse command(PrivateApi api, MirrorTopicsRequest request) {
+        return send(api, request, MirrorResponse.class);
+    }
+
+    public CheckClusterMirrorResponse check(String topics) {
+        return send(PrivateApi.CHECK_CLUSTER_MIRROR, request(topics), CheckClusterMirrorResponse.class);
+    }
+
+    /** Compares everything but the records. {@code cli("mirrors", "--verify", ...)} compares them too. */
+    public VerifyMirrorTopicsResponse verify(String topics) {
+        return send(PrivateApi.VERIFY_MIRROR_TOPICS, request(topics), VerifyMirrorTopicsResponse.class);
+    }
+
+    /** Also audits every lag of 0 in it. An error of the whole request is thrown. */
+    public MirrorDescription describe() {
+        long requestedAtMs = world.scheduler().nowMs();
+        var response = send(
+                PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
+                new DescribeClusterMirrorsRequest(List.of(mirror)),
+                DescribeClusterMirrorsResponse.class);
+        RequestFailed.check(response.errorCode(), response.errorMessage());
+        auditor.claims().checkLags(response.mirrors().get(0), requestedAtMs);
+        return response.mirrors().get(0);
+    }
+
+    public MirrorPartitionDescription status(String topic, int partition) {
+        return describe().topics().stream()
+                .filter(each -> each.topic().equals(topic))
+                .flatMap(each -> each.partitions().stream())
+                .filter(each -> each.partition() == partition)
+                .findAny()
+                .orElseThrow();
+    }
+
+    public List<LedgerEntry> ledger() {
+        return readLedger(false).stream().map(LedgerJson::readEntry).toList();
+    }
+
+    public List<Receipt> receipts() {
+        return readLedger(true).stream().map(LedgerJson::readReceipt).toList();
+    }
+
+    private List<String> readLedger(boolean receipts) {
+        List<String> texts = new ArrayList<>();
+        for (long offset = 0; offset >= 0; ) {
+            var page = send(
+                    PrivateApi.READ_MIRROR_LEDGER,
+                    new ReadMirrorLedgerRequest(receipts, mirror, List.of(), offset),
+                    ReadMirrorLedgerResponse.class);
+            RequestFailed.check(page.errorCode(), page.errorMessage());
+            texts.addAll(page.texts());
+            offset = page.nextOffset();
+        }
+        return texts;
+    }
+
+    /** Runs {@code kagami ARGUMENTS --bootstrap-server ...} in a new process. */
+    public CliResult cli(String... arguments) {
+        String[] line = Stream.concat(
+                        Stream.of(arguments),
+                        Stream.of("--bootstrap-server", String.join(",", world.bootstrapServers())))
+                .toArray(String[]::new);
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        MachineProcess cli = machine.newProcess("cli");
+        int exitCode = cli.call(() -> CliAccess.run(out, err, line));
+        cli.kill();
+        world.note(cli, String.join(" ", arguments) + " exits with " + exitCode);
+        auditor.audit();
+        return new CliResult(exitCode, out.toString(), err.toString());
+    }
+
+    /** @param topics names or patterns, separated by commas */
+    private MirrorTopicsRequest request(String topics, Permit... permits) {
+        return request(topics, Stream.of(permits).map(Permit::option).toList());
+    }
+
+    private MirrorTopicsRequest request(String topics, List<String> options) {
+        return new MirrorTopicsRequest(mirror, List.of(topics.split(",", -1)), List.of(), options);
+    }
+
+    public <B extends Body> B send(PrivateApi api, Body request, Class<B> type) {
+        auditor.audit();
+        world.note(process, api.wireName() + " " + request);
+        ClientOptions options = new ClientOptions(
+                world.bootstrapServers(), "operator", REQUEST_TIMEOUT, CONNECT_TIMEOUT, -1, FRAME_BYTES_MAX);
+        B response = process.call(() -> {
+            try (ClusterClient client = new NettyClusterClient(options, loops);
+                    Reply reply = client.sendToAny(PrivateMessages.request(api, request))
+                            .join()) {
+                return type.cast(((PrivateMessage) reply.body()).body());
+            } catch (CompletionException e) {
+                Throwable cause = Causes.of(e);
+                throw cause instanceof IOException || cause instanceof ApiException
+                        ? new RequestFailed(Errors.NETWORK_EXCEPTION, cause.getMessage())
+                        : e;
+            }
+        });
+        auditor.audit();
+        return response;
+    }
+}

@@ -1,0 +1,334 @@
+package io.kagami.sim.mirror;
+
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.group.GroupRecord;
+import io.kagami.mirror.core.ConfigRules;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.PartitionState;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
+import io.kagami.sim.mirror.Auditor.Sighting;
+import io.kagami.sim.mirror.ReplicaLog.Stored;
+import io.kagami.sim.source.Source;
+import io.kagami.sim.source.SourceLog.Batch;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.MachineProcess;
+import io.kagami.sim.world.Node;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.apache.kafka.common.record.internal.ControlRecordType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+
+/** Checks the replicas of one destination partition against the source, the ledger and the stored state. */
+final class PartitionAudit {
+    /** How long an append may still land after the state or the metadata has changed. */
+    private static final long IN_FLIGHT_MS = 1_500;
+
+    private static final Set<Permit> TRUNCATING = EnumSet.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY);
+
+    private final Auditor auditor;
+    private final Source source;
+    private final int number;
+    /** The batches that any replica has had, by base offset. */
+    private final Map<Long, List<Stored>> seen = new HashMap<>();
+    /** The batches that consumers could read. */
+    private final TreeMap<Long, Stored> visible = new TreeMap<>();
+
+    private final Map<Node, Integer> powerLosses = new HashMap<>();
+    private final Map<Node, MachineProcess> processes = new HashMap<>();
+    private TopicImage topic;
+    private ReplicaLog leader;
+    private int leaderTruncations;
+    private int leaderEpoch = -1;
+    private long highestVisible;
+    private boolean permitted;
+    private boolean readOnly;
+    private long lastWritableMs = -IN_FLIGHT_MS;
+    private long lastMirroringMs;
+
+    PartitionAudit(Auditor auditor, Source source, int number) {
+        this.auditor = auditor;
+        this.source = source;
+        this.number = number;
+    }
+
+    /** The log of the last leader, or null. */
+    ReplicaLog leader() {
+        return leader;
+    }
+
+    void check(Sighting now) {
+        topic = now.topic();
+        permitted |= !Collections.disjoint(topic.permits(), TRUNCATING)
+                || "true".equals(topic.configs().get(ConfigRules.UNCLEAN_ELECTION));
+        boolean writable = !topic.partition(number).mirroring().readOnly();
+        PartitionState state = auditor.stores().state(topic, number);
+        lastWritableMs = writable ? source.env.nowMs() : lastWritableMs;
+        lastMirroringMs = state != null && state.phase() == Phase.MIRRORING ? source.env.nowMs() : lastMirroringMs;
+        boolean restarted =
+                processes.put(now.node(), now.node().process()) != now.node().process();
+        if (now.change() != null) {
+            Stored previous = now.change().previous();
+            for (Stored added : now.change().added()) {
+                if (topic.mirror() != null) {
+                    checkBatch(now, previous, added, restarted);
+                }
+                seen.computeIfAbsent(added.base(), base -> new ArrayList<>()).add(added);
+                previous = added;
+            }
+        }
+        if (now.leads()) {
+            checkVisible(now);
+            int epoch = topic.partition(number).leaderEpoch();
+            require(
+                    epoch >= leaderEpoch,
+                    Invariant.LEADER_EPOCHS,
+                    () -> "falls from epoch " + leaderEpoch + " to " + epoch);
+            leaderEpoch = epoch;
+            if (readOnly && writable && topic.mirror() != null) {
+                checkReleased(now, state);
+            }
+            readOnly = !writable;
+        }
+    }
+
+    /** @param restarted the batch may be older than the last audit of its node */
+    private void checkBatch(Sighting now, Stored previous, Stored added, boolean restarted) {
+        if (previous != null && previous.next() > now.log().start()) {
+            require(
+                    added.base() >= previous.next(),
+                    Invariant.NO_DUPLICATE,
+                    () -> "has " + added + " after " + previous);
+            require(
+                    added.epoch() >= previous.epoch(),
+                    Invariant.LEADER_EPOCHS,
+                    () -> "has " + added + " after " + previous);
+        }
+        List<Stored> earlier = seen.getOrDefault(added.base(), List.of());
+        boolean known = earlier.stream()
+                .anyMatch(other -> other.records().equals(added.records()) || (compacted() && other.spansSame(added)));
+        boolean fresh = !known && !restarted;
+        Batch origin = origin(added);
+        if (origin == null) {
+            boolean mayBeLocal = source.env.nowMs() - lastWritableMs < IN_FLIGHT_MS
+                    || (added.header().isControlBatch() && topic.desired() == Desired.STOPPED)
+                    || (!fresh
+                            && (known || lastWritableMs >= 0 || added.header().isControlBatch()));
+            require(mayBeLocal, Invariant.IDENTICAL_BATCHES, () -> "has " + added + ", which the source never had");
+            return;
+        }
+        if (fresh && now.leads()) {
+            require(
+                    readOnly || topic.partition(number).mirroring().readOnly(),
+                    Invariant.ONE_WRITER,
+                    () -> "is writable and gets the source's " + added);
+            require(
+                    source.env.nowMs() - lastMirroringMs < IN_FLIGHT_MS,
+                    Invariant.MIRROR_STATES,
+                    () -> "gets " + added + " in " + auditor.stores().state(topic, number));
+            require(
+                    added.epoch() <= now.replica().leaderEpoch(),
+                    Invariant.LEADER_EPOCHS,
+                    () -> "gets " + added + " in epoch " + now.replica().leaderEpoch());
+        }
+        if (!known || (now.leads() && !compacted())) {
+            checkFollows(now.log().start(), previous, origin);
+        }
+    }
+
+    /** Walks back through the source's history to the previous batch of this log. */
+    private void checkFollows(long start, Stored previous, Batch added) {
+        Batch last = previous == null ? null : origin(previous);
+        long from = previous == null ? start : previous.next();
+        Batch at = added.before();
+        for (; at != null && !at.same(last) && at.next() > from; at = at.before()) {
+            Batch skipped = at;
+            // A batch below the log start may have come and gone between two audits.
+            boolean deleted = at.next() <= start && at.served();
+            require(
+                    at.removed()
+                            || deleted
+                            || auditor.stores().inLedger(topic.id(), number, Math.max(from, at.base()), at.next() - 1),
+                    Invariant.NO_SILENT_GAP,
+                    () -> "continues with " + added + " and lacks " + skipped);
+        }
+        require(
+                from <= start || (at != null && at.same(last)),
+                Invariant.IDENTICAL_BATCHES,
+                () -> "has " + previous + " and gets " + added + " of another history");
+    }
+
+    /** The source's batch of which this is a copy, or null. */
+    Batch origin(Stored batch) {
+        return source.origins(topic.name(), topic.sourceTopicId(), number).stream()
+                .flatMap(log -> log.writtenAt(batch.base()).stream())
+                .filter(candidate -> isCopy(batch, candidate))
+                .findFirst()
+                .orElse(null);
+    }
+
+    boolean isCopy(Stored batch, Batch candidate) {
+        MemoryRecords original = MemoryRecords.readableRecords(ByteBuffer.wrap(candidate.bytes()));
+        return original.equals(batch.records())
+                || (compacted()
+                        && candidate.next() == batch.next()
+                        && candidate.epoch() == batch.epoch()
+                        && contents(original).containsAll(contents(batch.records())));
+    }
+
+    private static List<List<?>> contents(MemoryRecords records) {
+        List<List<?>> contents = new ArrayList<>();
+        records.records().forEach(row -> contents.add(List.of(row.offset(), new SimpleRecord(row))));
+        return contents;
+    }
+
+    private boolean compacted() {
+        return topic.configs().getOrDefault("cleanup.policy", "").contains("compact");
+    }
+
+    private void checkVisible(Sighting now) {
+        ReplicaLog log = now.log();
+        int losses = now.node().machine().powerLosses();
+        // Without power, a leader loses what was not flushed; the mirror fetches it again.
+        boolean lostPower = !Objects.equals(powerLosses.put(now.node(), losses), losses) && losses > 0;
+        if (log != leader || log.truncations() != leaderTruncations) {
+            List<Stored> gone = visible.values().stream()
+                    .filter(batch -> batch.next() > log.start() && !has(log, batch))
+                    .toList();
+            if (!gone.isEmpty()) {
+                visible.tailMap(gone.get(0).base()).clear();
+                if (!lostPower && topic.mirror() != null) {
+                    checkTruncation(gone, Math.max(log.start(), gone.get(0).base()));
+                }
+            }
+            leader = log;
+            leaderTruncations = log.truncations();
+        }
+        long highWatermark = now.replica().highWatermark();
+        highestVisible = Math.max(highestVisible, highWatermark);
+        for (Stored batch :
+                log.from(visible.isEmpty() ? 0 : visible.lastEntry().getValue().next())) {
+            if (batch.next() > highWatermark) {
+                break;
+            }
+            visible.put(batch.base(), batch);
+        }
+    }
+
+    private boolean has(ReplicaLog log, Stored batch) {
+        Stored there = log.batches().get(batch.base());
+        return there == null
+                ? compacted() && batch.next() <= log.end()
+                : there.records().equals(batch.records()) || (compacted() && there.spansSame(batch));
+    }
+
+    private void checkTruncation(List<Stored> gone, long from) {
+        long last = gone.get(gone.size() - 1).next() - 1;
+        List<LedgerEntry> entries = auditor.stores().ledger(topic.id(), number);
+        boolean gap = entries.stream()
+                .anyMatch(entry -> entry.kind() == LedgerEntry.Kind.RETENTION_GAP && entry.firstOffset() == last + 1);
+        boolean salvaged = entries.stream()
+                .anyMatch(
+                        entry -> entry.firstOffset() <= from && entry.lastOffset() >= last && entry.salvaged() != null);
+        boolean markersOnly = gone.stream().allMatch(batch -> batch.header().isControlBatch() && origin(batch) == null);
+        require(
+                gap || salvaged,
+                Invariant.NO_UNASKED_TRUNCATION,
+                () -> "lost " + gone + " without a ledger entry and a salvage file: " + entries);
+        require(
+                gap || permitted || markersOnly,
+                Invariant.NO_UNASKED_TRUNCATION,
+                () -> "lost " + gone + " without permission");
+    }
+
+    private void checkReleased(Sighting now, PartitionState state) {
+        require(state != null && state.phase() == Phase.STOPPED, Invariant.ONE_WRITER, () -> "is released in " + state);
+        NavigableMap<Long, Stored> batches = now.log().batches();
+        LastPosition position = auditor.stores().position(topic.id(), number);
+        if (batches.isEmpty()
+                || (position == null && origin(batches.firstEntry().getValue()) == null)) {
+            return;
+        }
+        require(position != null, Invariant.CLEAN_STOP, () -> "is released without a last mirrored position");
+        if (position == null || batches.headMap(position.endOffset()).isEmpty()) {
+            return;
+        }
+        List<Stored> resets = batches.tailMap(position.endOffset()).values().stream()
+                .filter(PartitionAudit::isReset)
+                .toList();
+        require(
+                resets.size() == 1,
+                Invariant.CLEAN_STOP,
+                () -> "is mirrored to " + position.endOffset() + " and has the resets " + resets);
+        for (Stored reset : resets) {
+            Set<Long> open = new TreeSet<>();
+            for (Stored batch : batches.headMap(reset.base()).values()) {
+                if (batch.header().isControlBatch()) {
+                    open.remove(batch.header().producerId());
+                } else if (batch.header().isTransactional()) {
+                    open.add(batch.header().producerId());
+                }
+                require(
+                        batch.base() >= position.endOffset() || batch.epoch() < reset.epoch(),
+                        Invariant.CLEAN_STOP,
+                        () -> "has " + batch + " before the reset " + reset);
+            }
+            require(
+                    open.isEmpty(),
+                    Invariant.CLEAN_STOP,
+                    () -> "is released with open transactions of the producers " + open);
+        }
+    }
+
+    private static boolean isReset(Stored batch) {
+        Iterator<Record> rows = batch.header().iterator();
+        return batch.header().isControlBatch()
+                && rows.hasNext()
+                && !EnumSet.of(ControlRecordType.ABORT, ControlRecordType.COMMIT)
+                        .contains(ControlRecordType.parse(rows.next().key()));
+    }
+
+    /** @param before null if the offset may fall */
+    void checkCommit(TopicImage newest, GroupRecord.Offset commit, GroupRecord.Commit before) {
+        if (leader == null) {
+            return;
+        }
+        long offset = commit.value().offset();
+        // A log that begins anew shows nothing until its first batch, in which the offset may lie, is replicated.
+        boolean beginsAnew = leader.batches().isEmpty()
+                || offset < leader.batches().firstEntry().getValue().next();
+        require(
+                offset <= highestVisible || beginsAnew,
+                Invariant.SYNCED_OFFSETS,
+                () -> "is visible up to " + highestVisible + " and gets " + commit);
+        require(
+                commit.value().leaderEpoch() <= newest.partition(number).leaderEpoch(),
+                Invariant.SYNCED_OFFSETS,
+                () -> "is in epoch " + leaderEpoch + " and gets " + commit);
+        boolean clamped = newest.desired() == Desired.STOPPED || permitted || leader.truncations() > 0;
+        require(
+                before == null || offset >= before.offset() || clamped,
+                Invariant.SYNCED_OFFSETS,
+                () -> "had " + before + " and gets " + commit);
+    }
+
+    private void require(boolean holds, Invariant invariant, Supplier<String> otherwise) {
+        auditor.require(holds, invariant, () -> topic.name() + "-" + number + " " + otherwise.get());
+    }
+}

@@ -1,0 +1,130 @@
+package io.kagami.sim.source;
+
+import io.kagami.mirror.core.GroupRules.There;
+import io.kagami.mirror.ports.LocalGroups.At;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartition;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopic;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Groups of the simulated source, each with one of its brokers as coordinator. */
+public final class SourceGroups {
+    public final Map<String, Map<At, There>> committed = new TreeMap<>();
+    /** Coordinators that are not the one that the hash says. */
+    public final Map<String, Integer> movedTo = new TreeMap<>();
+    /** What a broker lists beside its own, because it does not know better yet. */
+    public final Map<Integer, String> listedStill = new TreeMap<>();
+    /** Groups that the mirror may not describe. */
+    public final Set<String> denied = new HashSet<>();
+    /** A partition for which the group has committed in an open transaction. */
+    public final Map<String, At> pending = new TreeMap<>();
+
+    public final Set<String> shareGroups = new TreeSet<>();
+
+    public int requests;
+    /** The offsets that were returned for each group and partition. */
+    private final Map<List<?>, Set<Long>> served = new HashMap<>();
+
+    public void commit(String group, String topic, int partition, long offset, int epoch) {
+        committed
+                .computeIfAbsent(group, g -> new TreeMap<>(Comparator.comparing(At::toString)))
+                .put(new At(topic, partition), new There(offset, epoch, "of " + group));
+    }
+
+    /** Whether the mirror has ever seen the offset change. After a crash it may follow the same change again. */
+    public boolean changed(String group, At at) {
+        return served.getOrDefault(List.of(group, at), Set.of()).size() > 1;
+    }
+
+    public int coordinator(String group) {
+        return movedTo.getOrDefault(group, 1 + Math.floorMod(group.hashCode(), 3));
+    }
+
+    ListGroupsResponseData list(int node) {
+        requests++;
+        ListGroupsResponseData body = new ListGroupsResponseData();
+        for (String group : committed.keySet()) {
+            if (coordinator(group) == node || group.equals(listedStill.get(node))) {
+                body.groups().add(new ListedGroup().setGroupId(group).setProtocolType("consumer"));
+            }
+        }
+        shareGroups.stream().filter(group -> coordinator(group) == node).forEach(group -> body.groups()
+                .add(new ListedGroup().setGroupId(group).setGroupType("share")));
+        body.groups().removeIf(group -> denied.contains(group.groupId()));
+        return body;
+    }
+
+    OffsetFetchResponseData fetch(int node, OffsetFetchRequestData request) {
+        requests++;
+        OffsetFetchResponseData body = new OffsetFetchResponseData();
+        if (!request.groups().isEmpty()) {
+            request.groups().forEach(asked -> body.groups().add(offsets(node, asked, request.requireStable())));
+            return body;
+        }
+        if (request.requireStable()) {
+            throw new AssertionError("OffsetFetch v5 has no RequireStable");
+        }
+        OffsetFetchResponseGroup group = offsets(
+                node,
+                new OffsetFetchRequestGroup().setGroupId(request.groupId()).setTopics(null),
+                false);
+        group.topics().forEach(topic -> topic.partitions().forEach(row -> body.topics()
+                .add(new OffsetFetchResponseTopic()
+                        .setName(topic.name())
+                        .setPartitions(List.of(new OffsetFetchResponsePartition()
+                                .setPartitionIndex(row.partitionIndex())
+                                .setCommittedOffset(row.committedOffset())
+                                .setCommittedLeaderEpoch(row.committedLeaderEpoch())
+                                .setMetadata(row.metadata()))))));
+        return body.setErrorCode(group.errorCode());
+    }
+
+    private OffsetFetchResponseGroup offsets(int node, OffsetFetchRequestGroup asked, boolean stable) {
+        String id = asked.groupId();
+        OffsetFetchResponseGroup group = new OffsetFetchResponseGroup().setGroupId(id);
+        if (denied.contains(id)) {
+            return group.setErrorCode(Errors.GROUP_AUTHORIZATION_FAILED.code());
+        }
+        if (coordinator(id) != node) {
+            return group.setErrorCode(Errors.NOT_COORDINATOR.code());
+        }
+        Map<At, There> offsets = committed.getOrDefault(id, Map.of());
+        List<At> partitions = asked.topics() == null
+                ? List.copyOf(offsets.keySet())
+                : asked.topics().stream()
+                        .flatMap(topic -> topic.partitionIndexes().stream().map(p -> new At(topic.name(), p)))
+                        .toList();
+        for (At at : partitions) {
+            OffsetFetchResponsePartitions row = new OffsetFetchResponsePartitions()
+                    .setPartitionIndex(at.partition())
+                    .setCommittedOffset(-1);
+            There there = offsets.get(at);
+            if (stable && at.equals(pending.get(id))) {
+                row.setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code());
+            } else if (there != null) {
+                served.computeIfAbsent(List.of(id, at), key -> new HashSet<>()).add(there.offset());
+                row.setCommittedOffset(there.offset())
+                        .setCommittedLeaderEpoch(there.leaderEpoch())
+                        .setMetadata(there.metadata());
+            }
+            group.topics()
+                    .add(new OffsetFetchResponseTopics().setName(at.topic()).setPartitions(List.of(row)));
+        }
+        return group;
+    }
+}
