@@ -1,5 +1,6 @@
 package io.kagami.sim.client;
 
+import io.netty.channel.EventLoopGroup;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
@@ -30,18 +31,24 @@ public final class Client {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
     private static final int FRAME_BYTES_MAX = 64 << 20;
     private static final long RETRY_MS = 200;
+    private static final int BACKOFFS_PER_BOOTSTRAP = 2;
 
     private final World world;
     private final MachineProcess process;
-    private final ClusterClient cluster;
+    private final Supplier<ClusterClient> connections;
     private final Map<String, ClusterMetadata.Topic> topics = new HashMap<>();
+
+    private ClusterClient cluster;
+    private int backoffs;
 
     public Client(World world, String name, Duration requestTimeout) {
         this.world = world;
         this.process = world.newMachine(name).newProcess(name);
         ClientOptions options =
                 new ClientOptions(world.bootstrapServers(), name, requestTimeout, CONNECT_TIMEOUT, -1, FRAME_BYTES_MAX);
-        this.cluster = process.call(() -> new NettyClusterClient(options, Transports.newGroup(1, "io")));
+        EventLoopGroup io = process.call(() -> Transports.newGroup(1, "io"));
+        this.connections = () -> process.call(() -> new NettyClusterClient(options, io));
+        this.cluster = connections.get();
     }
 
     public MachineProcess process() {
@@ -117,7 +124,13 @@ public final class Client {
         }
     }
 
+    /** Now and then it also bootstraps again, because a node that is cut off from the quorum keeps serving its old metadata. */
     public void backOff() {
+        if (++backoffs % BACKOFFS_PER_BOOTSTRAP == 0) {
+            ClusterClient stale = cluster;
+            cluster = connections.get();
+            process.spawn("close", stale::close);
+        }
         refresh();
         world.sleep(RETRY_MS);
     }

@@ -1,5 +1,6 @@
 package io.kagami.sim.runtime;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -19,7 +20,7 @@ import java.util.function.Consumer;
  */
 public final class Scheduler implements AutoCloseable {
     private static final long POLL_MS = 10;
-    private static final long WATCHDOG_SECONDS = 60;
+    private static final long WATCHDOG_SECONDS = 30;
 
     private static Scheduler active;
 
@@ -153,14 +154,24 @@ public final class Scheduler implements AutoCloseable {
 
     /** Polls the condition. Returns whether it held within the timeout. */
     public boolean awaitUntil(long timeoutMs, BooleanSupplier condition) {
-        long deadlineMs = nowMs() + timeoutMs;
-        while (!condition.getAsBoolean()) {
-            if (nowMs() >= deadlineMs) {
-                return false;
-            }
-            sleep(POLL_MS);
+        if (condition.getAsBoolean()) {
+            return true;
         }
-        return true;
+        CompletableFuture<Boolean> held = new CompletableFuture<>();
+        poll(running.process, nowMs() + timeoutMs, condition, held);
+        return Waits.join(held);
+    }
+
+    /** Runs as events, because waking the caller each time would cost two thread switches. */
+    private void poll(SimProcess process, long deadlineMs, BooleanSupplier condition, CompletableFuture<Boolean> held) {
+        afterNanos(process, TimeUnit.MILLISECONDS.toNanos(Math.min(POLL_MS, deadlineMs - nowMs())), () -> {
+            boolean holds = condition.getAsBoolean();
+            if (holds || nowMs() >= deadlineMs) {
+                held.complete(holds);
+            } else {
+                poll(process, deadlineMs, condition, held);
+            }
+        });
     }
 
     /**

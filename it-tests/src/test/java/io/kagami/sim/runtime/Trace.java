@@ -6,9 +6,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** A hash of everything that happened, and the last events in words. {@code -Dtrace} prints all events as they happen. */
+/** A hash of everything that happened, and the last events in words. {@code -Devents} sets their number, and {@code -Dtrace} prints all events as they happen. */
 public final class Trace {
-    private static final int KEPT = 200;
+    private static final int KEPT = Integer.getInteger("events", 200);
     private static final boolean PRINT = System.getProperty("trace") != null;
 
     private record Line(long atMs, Object who, Supplier<String> text) {

@@ -1,5 +1,6 @@
 package io.kagami.sim.runtime;
 
+import org.objectweb.asm.Handle;
 import org.objectweb.asm.ClassVisitor;
 import org.objectweb.asm.Label;
 import org.objectweb.asm.MethodVisitor;
@@ -45,8 +46,7 @@ final class WaitRewriter extends ClassVisitor implements Opcodes {
 
         @Override
         public void visitMethodInsn(int opcode, String target, String name, String type, boolean isInterface) {
-            if (target.equals("java/util/concurrent/CompletableFuture")
-                    && (name.equals("join") || name.equals("get"))) {
+            if (awaitsFuture(target, name)) {
                 redirect(name, "L" + target + ";", type);
             } else if (target.equals("java/util/concurrent/locks/LockSupport")) {
                 redirect(name, "", type);
@@ -61,6 +61,20 @@ final class WaitRewriter extends ClassVisitor implements Opcodes {
             } else {
                 super.visitMethodInsn(opcode, target, name, type, isInterface);
             }
+        }
+
+        /** A method reference. */
+        @Override
+        public void visitInvokeDynamicInsn(String name, String type, Handle bootstrap, Object... arguments) {
+            if (arguments.length > 1 && arguments[1] instanceof Handle method && awaitsFuture(method.getOwner(), method.getName())) {
+                String withReceiver = "(L" + method.getOwner() + ";" + method.getDesc().substring(1);
+                arguments[1] = new Handle(H_INVOKESTATIC, WAITS, method.getName(), withReceiver, false);
+            }
+            super.visitInvokeDynamicInsn(name, type, bootstrap, arguments);
+        }
+
+        private static boolean awaitsFuture(String target, String name) {
+            return target.equals("java/util/concurrent/CompletableFuture") && (name.equals("join") || name.equals("get"));
         }
 
         private void redirect(String name, String receiver, String type) {

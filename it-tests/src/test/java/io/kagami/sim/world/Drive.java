@@ -40,13 +40,14 @@ public final class Drive {
         return volume;
     }
 
-    /** Takes effect for the next process. */
+    /** Takes effect for the next process. The new disk is not full. */
     public void replace(Volume other) {
+        other.capacity(CAPACITY_BYTES);
         volume = other;
     }
 
     public void wipe() {
-        replace(new Volume(volume.capacityBytes()));
+        replace(new Volume(CAPACITY_BYTES));
     }
 
     /** Adds to the time of each fsync. */

@@ -31,13 +31,15 @@ public final class Node {
     private final int id;
     private final Machine machine;
     private final Scheduler scheduler;
+    private final MetadataAuditor auditor;
     private final Map<String, String> settings = new TreeMap<>();
     private MachineProcess process;
     private Broker broker;
     private boolean stopping;
     private Predicate<Throwable> expectedFailure = failure -> false;
 
-    Node(int id, Machine machine, Scheduler scheduler) {
+    Node(int id, Machine machine, Scheduler scheduler, MetadataAuditor auditor) {
+this.auditor = auditor;
         this.id = id;
         this.machine = machine;
         this.scheduler = scheduler;
@@ -55,8 +57,9 @@ public final class Node {
         return machine.drive(DATA);
     }
 
+    /** It may be the data disk. */
     public Drive metadata() {
-        return machine.drive(METADATA);
+        return machine.drive(settings.get("metadata.log.dir").startsWith(METADATA) ? METADATA : DATA);
     }
 
     public String address(int port) {
@@ -128,6 +131,7 @@ public final class Node {
                 .whenComplete((result, failure) -> {
                     if (failure == null) {
                         broker = result;
+                        started.spawn("audit", () -> BrokerAccess.cluster(result).listen((before, after) -> auditor.check(after)));
                     } else {
                         exit(started, "The start failed", failure);
                     }

@@ -16,6 +16,8 @@ import java.util.stream.Collectors;
 
 /** The machines of one simulation. Everything that happens in it follows from the seed. */
 public final class World {
+    public static final long FLOOR_BYTES = 512 << 10;
+
     private static final long START_MS = 60_000;
 
     /** Sizes that keep a node small; everything else has its default. */
@@ -24,7 +26,7 @@ public final class World {
             "controller.listener.names", "CONTROLLER",
             "allow.plaintext", "true",
             "metrics.listener", "",
-            "log.disk.min.free.bytes", "262144",
+            "log.disk.min.free.bytes", Long.toString(FLOOR_BYTES),
             "log.cleaner.dedupe.buffer.size", "1048576",
             "offsets.topic.num.partitions", "2",
             "transaction.state.log.num.partitions", "2",
@@ -34,6 +36,9 @@ public final class World {
     private final Network network;
     private final List<Machine> machines = new ArrayList<>();
     private final List<Node> nodes = new ArrayList<>();
+
+    private final MetadataAuditor metadata = new MetadataAuditor();
+    private String description = "";
 
     private World(Scheduler scheduler) {
         this.scheduler = scheduler;
@@ -54,8 +59,7 @@ public final class World {
                 scheduler.sleep(0);
             } catch (RuntimeException | AssertionError e) {
                 throw new AssertionError(
-                        "-Dseed=" + seed + ": " + e.getMessage() + "\n"
-                                + scheduler.trace().lastEvents() + "\n" + scheduler.suspendedTasks(),
+                        "-Dseed=" + seed + ": " + e.getMessage() + "\n" + world.description + "\n" +  scheduler.trace().lastEvents() + "\n" + scheduler.suspendedTasks(),
                         e);
             }
             world.machines.forEach(machine -> machine.drives()
@@ -86,7 +90,7 @@ public final class World {
     /** Adds nodes with the ids from 1, of which the first are the voters, and waits until all are ready. One node runs standalone. */
     public void startCluster(int size, int voters, Map<String, String> settings) {
         for (int id = 1; id <= size; id++) {
-            nodes.add(new Node(id, newMachine("node " + id, "/etc", Node.DATA, Node.METADATA), scheduler));
+            nodes.add(new Node(id, newMachine("node " + id, "/etc", Node.DATA, Node.METADATA), scheduler, metadata));
         }
         String quorum = nodes.stream()
                 .limit(voters)
@@ -156,6 +160,12 @@ public final class World {
     /** Waits for a condition that {@link Invariant#PROGRESS} promises. */
     public void await(long timeoutMs, BooleanSupplier condition, Supplier<String> otherwise) {
         Violation.require(scheduler.awaitUntil(timeoutMs, condition), Invariant.PROGRESS, otherwise);
+    }
+
+    /** Sets what a failure says about the run, such as the choices of its seed. */
+    public void describe(String text) {
+        description = text;
+        note("run", text);
     }
 
     public void note(Object who, String text) {

@@ -1,0 +1,33 @@
+package io.kagami.sim;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
+
+/** The seeds of a test. {@code -Dseed} replays one, and {@code -Dseeds} with {@code -Dseeds.from} runs a range. */
+public final class Seeds {
+    private Seeds() {}
+
+    public static LongStream range(int countByDefault) {
+        long from = Long.getLong("seed", Long.getLong("seeds.from", 1));
+        return LongStream.range(from, from + (System.getProperty("seed") != null ? 1 : Integer.getInteger("seeds", countByDefault)));
+    }
+
+    /** Runs all seeds even if some fail, prints each failure, and throws the first. */
+    public static void forEach(int countByDefault, LongConsumer run) {
+        List<AssertionError> failures = new ArrayList<>();
+        range(countByDefault).forEach(seed -> {
+            try {
+                run.accept(seed);
+            } catch (AssertionError e) {
+                System.out.print("FAILED ");
+                e.printStackTrace(System.out);
+                failures.add(e);
+            }
+        });
+        if (!failures.isEmpty()) {
+            throw failures.get(0);
+        }
+    }
+}
