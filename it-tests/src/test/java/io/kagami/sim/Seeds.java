@@ -11,7 +11,8 @@ public final class Seeds {
 
     public static LongStream range(int countByDefault) {
         long from = Long.getLong("seed", Long.getLong("seeds.from", 1));
-        return LongStream.range(from, from + (System.getProperty("seed") != null ? 1 : Integer.getInteger("seeds", countByDefault)));
+        return LongStream.range(
+                from, from + (System.getProperty("seed") != null ? 1 : Integer.getInteger("seeds", countByDefault)));
     }
 
     /** Runs all seeds even if some fail, prints each failure, and throws the first. */

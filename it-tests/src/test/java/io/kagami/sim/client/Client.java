@@ -1,6 +1,5 @@
 package io.kagami.sim.client;
 
-import io.netty.channel.EventLoopGroup;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
@@ -12,6 +11,7 @@ import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.MachineProcess;
 import io.kagami.sim.world.Violation;
 import io.kagami.sim.world.World;
+import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;

@@ -20,8 +20,10 @@ public final class ReadCommitted {
     private ReadCommitted() {}
 
     /** @param aborted the list of the Fetch response; null counts as empty */
-    public static List<Entry> entries(long fromOffset, List<? extends RecordBatch> batches, List<AbortedTransaction> aborted) {
-        Queue<AbortedTransaction> ahead = new PriorityQueue<>(Comparator.comparingLong(AbortedTransaction::firstOffset));
+    public static List<Entry> entries(
+            long fromOffset, List<? extends RecordBatch> batches, List<AbortedTransaction> aborted) {
+        Queue<AbortedTransaction> ahead =
+                new PriorityQueue<>(Comparator.comparingLong(AbortedTransaction::firstOffset));
         ahead.addAll(aborted == null ? List.of() : aborted);
         Set<Long> aborting = new HashSet<>();
         List<Entry> entries = new ArrayList<>();

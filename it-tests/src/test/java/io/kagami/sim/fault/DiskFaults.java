@@ -45,8 +45,10 @@ final class DiskFaults {
     private static Drive hangSomeCalls(Faults faults, Node node) {
         Drive drive = faults.random.nextInt(3) == 0 ? node.metadata() : node.data();
         int kind = faults.random.nextInt(3);
-        faults.note(List.of("all calls", "changes", "fsyncs").get(kind) + " hang on the " + (drive == node.data() ? "data" : "metadata") + " disk of " + node);
-        drive.hang(List.<Predicate<DiskCall>>of(call -> true, DiskCall::changes, call -> call == DiskCall.FORCE).get(kind));
+        faults.note(List.of("all calls", "changes", "fsyncs").get(kind) + " hang on the "
+                + (drive == node.data() ? "data" : "metadata") + " disk of " + node);
+        drive.hang(List.<Predicate<DiskCall>>of(call -> true, DiskCall::changes, call -> call == DiskCall.FORCE)
+                .get(kind));
         return drive;
     }
 
@@ -70,7 +72,9 @@ final class DiskFaults {
             boolean reads = faults.random.nextBoolean();
             faults.note("one in " + oneIn + (reads ? " calls" : " changes") + " fails on the data disk of " + node);
             node.expectFailure(failure -> !node.ready() || node.metadata() == node.data());
-            node.data().fail(call -> (reads || call.changes()) && call != DiskCall.STAT && faults.random.nextInt(oneIn) == 0);
+            node.data()
+                    .fail(call ->
+                            (reads || call.changes()) && call != DiskCall.STAT && faults.random.nextInt(oneIn) == 0);
             faults.hold();
             faults.note("the data disk of " + node + " works");
             node.data().repair();
@@ -113,8 +117,11 @@ final class DiskFaults {
         }
         if (kind == Fault.EMPTY_DISK) {
             int which = faults.random.nextInt(3);
-            List<Drive> drives = List.of(List.of(node.data()), List.of(node.metadata()), List.of(node.data(), node.metadata())).get(which);
-            faults.note(node + " loses its " + List.of("data", "metadata", "data and metadata").get(which));
+            List<Drive> drives = List.of(
+                            List.of(node.data()), List.of(node.metadata()), List.of(node.data(), node.metadata()))
+                    .get(which);
+            faults.note(node + " loses its "
+                    + List.of("data", "metadata", "data and metadata").get(which));
             drives.forEach(Drive::wipe);
         } else if (kind == Fault.OLDER_DATA && node.data() != node.metadata()) {
             faults.note(node + " gets older data");

@@ -54,7 +54,8 @@ public final class Faults {
     public void run(long durationMs) {
         List<Fault> choices = kinds.stream().sorted().toList();
         int calmMs = 1_000 + random.nextInt(7_000);
-        for (long endMs = world.scheduler().nowMs() + durationMs; world.scheduler().nowMs() < endMs; ) {
+        for (long endMs = world.scheduler().nowMs() + durationMs;
+                world.scheduler().nowMs() < endMs; ) {
             Node node = anyNode();
             if (random.nextInt(4) == 0) {
                 backUp(node);
@@ -125,7 +126,9 @@ public final class Faults {
     }
 
     void backUp(Node node) {
-        node.machine().drives().forEach(drive -> backups.put(drive, drive.volume().copy()));
+        node.machine()
+                .drives()
+                .forEach(drive -> backups.put(drive, drive.volume().copy()));
     }
 
     /** Does nothing without a backup. */

@@ -21,14 +21,16 @@ public final class Health {
     }
 
     public static void awaitRecovery(World world) {
-        world.await(Faults.RECOVERY_MS, () -> recovered(world), () -> "The cluster does not recover: " + describe(world));
+        world.await(
+                Faults.RECOVERY_MS, () -> recovered(world), () -> "The cluster does not recover: " + describe(world));
     }
 
     private static boolean serves(Node node, ClusterImage image) {
         return node.cluster().image().index() == image.index()
                 && node.cluster().applied().index() == image.index()
                 && image.brokers().isActive(node.id())
-                && node.cluster().quorum().voter() == node.settings().get("process.roles").contains("controller")
+                && node.cluster().quorum().voter()
+                        == node.settings().get("process.roles").contains("controller")
                 && node.partitions().replicas().stream().noneMatch(replica -> replica.mode() == Partition.Mode.OFFLINE);
     }
 
@@ -41,8 +43,10 @@ public final class Health {
     public static String describe(World world) {
         ClusterImage image = world.image();
         String nodes = world.nodes().stream()
-                .map(node -> node + (node.ready()
-                                ? " at index " + node.cluster().image().index() + (image.brokers().isActive(node.id()) ? "" : ", fenced")
+                .map(node -> node
+                        + (node.ready()
+                                ? " at index " + node.cluster().image().index()
+                                        + (image.brokers().isActive(node.id()) ? "" : ", fenced")
                                         + (node.cluster().quorum().voter() ? ", voter" : "")
                                 : node.running() ? " not ready" : " down"))
                 .collect(Collectors.joining("; "));
@@ -51,7 +55,8 @@ public final class Health {
                 : image.topics().values().stream()
                         .flatMap(topic -> topic.partitionImages().stream()
                                 .filter(partition -> !inSync(partition))
-                                .map(partition -> "\n" + topic.name() + "-" + topic.partitionImages().indexOf(partition) + " " + partition))
+                                .map(partition -> "\n" + topic.name() + "-"
+                                        + topic.partitionImages().indexOf(partition) + " " + partition))
                         .collect(Collectors.joining("", nodes, ""));
     }
 }

@@ -22,7 +22,8 @@ public final class MajorityLoss {
     public static void recoverOn(World world, Node survivor) {
         RandomGenerator random = world.scheduler().newRandom();
         world.note("FAULT", "only " + survivor + " survives");
-        world.nodes().stream().filter(node -> node != survivor).forEach(node -> node.machine().losePower());
+        world.nodes().stream().filter(node -> node != survivor).forEach(node -> node.machine()
+                .losePower());
         survivor.stop().join();
         survivor.machine().drives().forEach(drive -> drive.volume().sync());
         boolean finished = false;
@@ -41,11 +42,14 @@ public final class MajorityLoss {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         CompletableFuture<Integer> exitCode = command.start(
                 "main",
-                () -> RecoverAccess.run(new PrintStream(output, true, StandardCharsets.UTF_8), "--config", Node.CONFIG, "--yes"));
+                () -> RecoverAccess.run(
+                        new PrintStream(output, true, StandardCharsets.UTF_8), "--config", Node.CONFIG, "--yes"));
         CompletableFuture.anyOf(exitCode, command.exited()).join();
         command.kill();
         Violation.require(
-                exitCode.getNow(0) == 0, Invariant.PROGRESS, () -> "The recovery failed: " + output.toString(StandardCharsets.UTF_8));
+                exitCode.getNow(0) == 0,
+                Invariant.PROGRESS,
+                () -> "The recovery failed: " + output.toString(StandardCharsets.UTF_8));
         return exitCode.isDone();
     }
 }

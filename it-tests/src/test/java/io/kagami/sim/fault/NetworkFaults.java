@@ -27,7 +27,10 @@ final class NetworkFaults {
         boolean outgoing = faults.random.nextBoolean();
         List<Network.Link> links = links(faults, node, outgoing, !outgoing);
         int count = faults.random.nextInt(links.size() + 1);
-        cut(faults, node + " loses " + count + (outgoing ? " outgoing" : " incoming") + " links", links.subList(0, count));
+        cut(
+                faults,
+                node + " loses " + count + (outgoing ? " outgoing" : " incoming") + " links",
+                links.subList(0, count));
     }
 
     private static void cut(Faults faults, String what, List<Network.Link> links) {
@@ -63,10 +66,12 @@ final class NetworkFaults {
                 .filter(other -> other != node)
                 .<Network.Link>mapMulti((other, links) -> {
                     if (outgoing) {
-                        links.accept(network.link(node.machine().address(), other.machine().address()));
+                        links.accept(network.link(
+                                node.machine().address(), other.machine().address()));
                     }
                     if (incoming) {
-                        links.accept(network.link(other.machine().address(), node.machine().address()));
+                        links.accept(network.link(
+                                other.machine().address(), node.machine().address()));
                     }
                 })
                 .toList();

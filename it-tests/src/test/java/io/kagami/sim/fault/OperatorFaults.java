@@ -20,20 +20,25 @@ final class OperatorFaults {
         onAnyPartition(faults, (partition, image) -> {
             List<Integer> replicas = faults.random.nextInt(4) == 0
                     ? null
-                    : faults.shuffledNodes().stream().limit(image.target().size()).map(Node::id).toList();
+                    : faults.shuffledNodes().stream()
+                            .limit(image.target().size())
+                            .map(Node::id)
+                            .toList();
             faults.note(partition + " is reassigned to " + replicas);
             new Admin(faults.operator).reassign(partition, replicas);
         });
     }
 
     static void electPreferred(Faults faults) {
-        onAnyPartition(faults, (partition, image) -> new Admin(faults.operator).elect(ElectionType.PREFERRED, partition));
+        onAnyPartition(
+                faults, (partition, image) -> new Admin(faults.operator).elect(ElectionType.PREFERRED, partition));
     }
 
     /** Lets one replica fall behind, ends those that have the newer records, and elects it. */
     static void electUncleanly(Faults faults) {
         onAnyPartition(faults, (partition, image) -> {
-            List<Node> replicas = image.replicas().stream().map(faults.world::node).toList();
+            List<Node> replicas =
+                    image.replicas().stream().map(faults.world::node).toList();
             Node behind = faults.pick(replicas);
             faults.claim(replicas, () -> {
                 behind.stop().join();

@@ -23,24 +23,26 @@ final class PermanentFaults {
     static Runnable apply(Faults faults, Node node) {
         Kind kind = faults.pick(List.of(Kind.values()));
         faults.note(node + " stays " + kind);
-        Runnable repair = switch (kind) {
-            case KILLED -> {
-                node.kill();
-                yield node::start;
-            }
-            case PAUSED -> {
-                node.process().pause();
-                yield node.process()::resume;
-            }
-            case ISOLATED -> faults.world.isolate(node.machine());
-            case DEAF, MUTE -> {
-                List<Network.Link> links = NetworkFaults.links(faults, node, kind == Kind.MUTE, kind == Kind.DEAF);
-                links.forEach(Network.Link::cut);
-                yield () -> links.forEach(Network.Link::restore);
-            }
-            case DATA_DISK_HUNG -> hang(List.of(node.data()));
-            case ALL_DISKS_HUNG -> hang(List.of(node.data(), node.metadata()));
-        };
+        Runnable repair =
+                switch (kind) {
+                    case KILLED -> {
+                        node.kill();
+                        yield node::start;
+                    }
+                    case PAUSED -> {
+                        node.process().pause();
+                        yield node.process()::resume;
+                    }
+                    case ISOLATED -> faults.world.isolate(node.machine());
+                    case DEAF, MUTE -> {
+                        List<Network.Link> links =
+                                NetworkFaults.links(faults, node, kind == Kind.MUTE, kind == Kind.DEAF);
+                        links.forEach(Network.Link::cut);
+                        yield () -> links.forEach(Network.Link::restore);
+                    }
+                    case DATA_DISK_HUNG -> hang(List.of(node.data()));
+                    case ALL_DISKS_HUNG -> hang(List.of(node.data(), node.metadata()));
+                };
         return () -> {
             faults.note(node + " is repaired");
             repair.run();

@@ -101,7 +101,8 @@ final class ProcessFaults {
         List<Node> nodes = faults.shuffledNodes();
         faults.claim(nodes, () -> {
             Node victim = faults.pick(nodes);
-            List<Fault> damages = DiskFaults.DAMAGES.stream().filter(faults.kinds::contains).toList();
+            List<Fault> damages =
+                    DiskFaults.DAMAGES.stream().filter(faults.kinds::contains).toList();
             for (Node node : nodes) {
                 if (node == victim && !damages.isEmpty() && faults.budget.allowsDamage(node)) {
                     DiskFaults.damage(faults, node, faults.pick(damages));

@@ -116,6 +116,7 @@ public final class SimEventLoop extends AbstractScheduledEventExecutor implement
     }
 
     @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     @Override
     public ChannelFuture register(Channel channel, ChannelPromise promise) {
         return register(promise);
@@ -135,6 +136,7 @@ public final class SimEventLoop extends AbstractScheduledEventExecutor implement
     }
 
     @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     @Override
     public void shutdown() {
         shutdownGracefully();

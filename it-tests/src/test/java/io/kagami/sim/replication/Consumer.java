@@ -46,13 +46,18 @@ final class Consumer extends Workload {
 
     private void read() {
         // A former leader serves reads until it learns of its successor.
-        long deletedBefore = copies.leads(client.leader(history.partition), history.partition) ? history.deletedBelow() : 0;
-        Records.Fetched fetched = records.fetch(history.partition, position, IsolationLevel.READ_COMMITTED, FETCH_BYTES);
+        long deletedBefore =
+                copies.leads(client.leader(history.partition), history.partition) ? history.deletedBelow() : 0;
+        Records.Fetched fetched =
+                records.fetch(history.partition, position, IsolationLevel.READ_COMMITTED, FETCH_BYTES);
         history.onLogStart(fetched.data().logStartOffset(), deletedBefore);
         List<RecordBatch> batches = fetched.batches();
         if (!batches.isEmpty()) {
             long next = batches.get(batches.size() - 1).nextOffset();
-            history.onRead(position, next, ReadCommitted.entries(position, batches, fetched.data().abortedTransactions()));
+            history.onRead(
+                    position,
+                    next,
+                    ReadCommitted.entries(position, batches, fetched.data().abortedTransactions()));
             copies.requireEnough(history.partition, next - 1);
             position = next;
         }

@@ -37,7 +37,8 @@ final class Copies {
         Node node = world.node(id);
         return node.ready()
                 && imageOf(world.image(), partition).leader() == id
-                && imageOf(world.image(), partition).equals(imageOf(node.cluster().image(), partition))
+                && imageOf(world.image(), partition)
+                        .equals(imageOf(node.cluster().image(), partition))
                 && world.nodes().stream().allMatch(Node::ready);
     }
 
@@ -56,7 +57,9 @@ final class Copies {
         List<Node> holders = assignment.replicas().stream()
                 .map(world::node)
                 .filter(node -> budget.damaged().equals(Optional.of(node))
-                        || replica(node, partition).map(replica -> replica.view().endOffset() > offset).orElse(true))
+                        || replica(node, partition)
+                                .map(replica -> replica.view().endOffset() > offset)
+                                .orElse(true))
                 .toList();
         require(
                 holders.size() >= image.policy(topic).minIsr(assignment),
@@ -66,7 +69,9 @@ final class Copies {
 
     private static Optional<Partition> replica(Node node, TopicPartition partition) {
         return node.ready()
-                ? node.partitions().replica(partition.topic(), partition.partition()).filter(Partition::readable)
+                ? node.partitions()
+                        .replica(partition.topic(), partition.partition())
+                        .filter(Partition::readable)
                 : Optional.empty();
     }
 
@@ -76,27 +81,35 @@ final class Copies {
     }
 
     private List<Partition> replicas(TopicPartition partition) {
-        return world.nodes().stream().flatMap(node -> replica(node, partition).stream()).toList();
+        return world.nodes().stream()
+                .flatMap(node -> replica(node, partition).stream())
+                .toList();
     }
 
     /** Whether all replicas have the same end, and know that it is committed and stable. */
     boolean atRest(TopicPartition partition) {
         List<Partition> replicas = replicas(partition);
         long end = replicas.get(0).view().endOffset();
-        return replicas.stream().allMatch(replica -> replica.view().endOffset() == end && replica.lastStableOffset() == end);
+        return replicas.stream()
+                .allMatch(replica -> replica.view().endOffset() == end && replica.lastStableOffset() == end);
     }
 
     /** Judges each replica at rest as if a consumer read all of it, and compares what they would show. */
     void requireComplete(History history) {
         List<Partition> replicas = replicas(history.partition);
-        long commonStart = replicas.stream().mapToLong(replica -> replica.view().startOffset()).max().orElseThrow();
+        long commonStart = replicas.stream()
+                .mapToLong(replica -> replica.view().startOffset())
+                .max()
+                .orElseThrow();
         List<Object> shown = new ArrayList<>();
         for (Partition replica : replicas) {
             LogView log = replica.view();
             history.onLogStart(log.startOffset(), history.deletedBelow());
-            List<Write> all = history.onRead(log.startOffset(), Math.max(log.endOffset(), history.knownEnd()), read(log, log.startOffset()));
+            List<Write> all = history.onRead(
+                    log.startOffset(), Math.max(log.endOffset(), history.knownEnd()), read(log, log.startOffset()));
             history.requireLatestValues(all);
-            shown.add(history.compacted ? values(all) : history.onRead(commonStart, commonStart, read(log, commonStart)));
+            shown.add(
+                    history.compacted ? values(all) : history.onRead(commonStart, commonStart, read(log, commonStart)));
         }
         require(
                 shown.stream().distinct().count() == 1,
@@ -106,7 +119,9 @@ final class Copies {
 
     private static List<ReadCommitted.Entry> read(LogView log, long from) {
         List<AbortedTransaction> aborted = log.abortedIn(from, log.endOffset()).stream()
-                .map(each -> new AbortedTransaction().setProducerId(each.producerId()).setFirstOffset(each.firstOffset()))
+                .map(each -> new AbortedTransaction()
+                        .setProducerId(each.producerId())
+                        .setFirstOffset(each.firstOffset()))
                 .toList();
         return ReadCommitted.entries(from, Logs.batches(log, from), aborted);
     }

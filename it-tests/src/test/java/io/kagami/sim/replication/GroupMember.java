@@ -57,14 +57,20 @@ final class GroupMember extends Workload {
     }
 
     private void heartbeat(int coordinator) {
-        ConsumerGroupHeartbeatRequestData request =
-                new ConsumerGroupHeartbeatRequestData().setGroupId(GROUP).setMemberId("member").setMemberEpoch(epoch);
+        ConsumerGroupHeartbeatRequestData request = new ConsumerGroupHeartbeatRequestData()
+                .setGroupId(GROUP)
+                .setMemberId("member")
+                .setMemberEpoch(epoch);
         if (epoch == 0) {
-            request.setRebalanceTimeoutMs(10_000).setSubscribedTopicNames(List.of(partition.topic())).setTopicPartitions(List.of());
+            request.setRebalanceTimeoutMs(10_000)
+                    .setSubscribedTopicNames(List.of(partition.topic()))
+                    .setTopicPartitions(List.of());
         }
         var response = client.send(coordinator, request, ConsumerGroupHeartbeatResponseData.class);
         Errors error = Errors.forCode(response.errorCode());
-        if (error == Errors.FENCED_MEMBER_EPOCH || error == Errors.UNKNOWN_MEMBER_ID || error == Errors.GROUP_ID_NOT_FOUND) {
+        if (error == Errors.FENCED_MEMBER_EPOCH
+                || error == Errors.UNKNOWN_MEMBER_ID
+                || error == Errors.GROUP_ID_NOT_FOUND) {
             epoch = 0;
         }
         RequestFailed.check(response.errorCode(), "ConsumerGroupHeartbeat");
@@ -95,7 +101,9 @@ final class GroupMember extends Workload {
                         .setTopics(List.of(new OffsetFetchRequestData.OffsetFetchRequestTopics()
                                 .setName(partition.topic())
                                 .setPartitionIndexes(List.of(partition.partition()))))));
-        var group = client.send(coordinator, request, OFFSETS_VERSION, OffsetFetchResponseData.class).groups().get(0);
+        var group = client.send(coordinator, request, OFFSETS_VERSION, OffsetFetchResponseData.class)
+                .groups()
+                .get(0);
         RequestFailed.check(group.errorCode(), "OffsetFetch");
         var result = group.topics().get(0).partitions().get(0);
         RequestFailed.check(result.errorCode(), "OffsetFetch");

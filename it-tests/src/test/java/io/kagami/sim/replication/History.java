@@ -65,7 +65,10 @@ final class History {
         Write before = committed.put(offset, write);
         Long earlierOffset = offsets.put(write.id(), offset);
         if (!lossAllowed.getAsBoolean()) {
-            require(before == null || before.equals(write), Invariant.DURABILITY, () -> at(offset) + " was " + before + " and is " + write);
+            require(
+                    before == null || before.equals(write),
+                    Invariant.DURABILITY,
+                    () -> at(offset) + " was " + before + " and is " + write);
             require(
                     earlierOffset == null || earlierOffset == offset,
                     Invariant.CONSISTENCY,
@@ -76,7 +79,10 @@ final class History {
     /** @param deletedBefore {@link #deletedBelow} when the read began; 0 if a former leader may have served it */
     void onLogStart(long startOffset, long deletedBefore) {
         if (!lossAllowed.getAsBoolean()) {
-            require(expires || startOffset <= deletionRequested, Invariant.DURABILITY, () -> "Nobody deleted the records below " + at(startOffset));
+            require(
+                    expires || startOffset <= deletionRequested,
+                    Invariant.DURABILITY,
+                    () -> "Nobody deleted the records below " + at(startOffset));
             require(
                     startOffset >= deletedBefore,
                     Invariant.DELETION,
@@ -106,7 +112,10 @@ final class History {
     private void onOutcome(long offset, Write write, boolean aborted) {
         Transaction transaction = write.transaction();
         if (aborted) {
-            require(transaction.state != State.COMMITTED, Invariant.DURABILITY, () -> write + " is hidden at " + at(offset));
+            require(
+                    transaction.state != State.COMMITTED,
+                    Invariant.DURABILITY,
+                    () -> write + " is hidden at " + at(offset));
         } else {
             require(transaction.mayBeCommitted(), Invariant.ISOLATION, () -> write + " is visible at " + at(offset));
         }
@@ -115,10 +124,15 @@ final class History {
 
     private void requireRemovable(long from, long to) {
         if (from < to && !lossAllowed.getAsBoolean()) {
-            committed.subMap(from, to).forEach((offset, write) -> require(
-                    compacted && (write.tombstone() || write.transaction().state != State.COMMITTED || mayBeReplaced(offset, write)),
-                    Invariant.DURABILITY,
-                    () -> write + " is missing at " + at(offset)));
+            committed
+                    .subMap(from, to)
+                    .forEach((offset, write) -> require(
+                            compacted
+                                    && (write.tombstone()
+                                            || write.transaction().state != State.COMMITTED
+                                            || mayBeReplaced(offset, write)),
+                            Invariant.DURABILITY,
+                            () -> write + " is missing at " + at(offset)));
         }
     }
 
@@ -138,7 +152,9 @@ final class History {
             committed.forEach((offset, write) -> {
                 Write shown = latest.get(write.key());
                 require(
-                        write.transaction().state != State.COMMITTED || shown == null || offsets.get(shown.id()) >= offset,
+                        write.transaction().state != State.COMMITTED
+                                || shown == null
+                                || offsets.get(shown.id()) >= offset,
                         Invariant.DELETION,
                         () -> shown + " is visible although " + write + " replaced it at " + at(offset));
             });

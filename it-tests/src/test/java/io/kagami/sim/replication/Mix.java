@@ -61,6 +61,24 @@ final class Mix {
         }
     }
 
+    /** Three nodes with three replicas, a minimum ISR of 2, and only producers and consumers. */
+    void plain() {
+        nodes = 3;
+        voters = 3;
+        replicas = 3;
+        minIsr = 2;
+        sharedDisk = false;
+        shortTimeouts = true;
+        flushes = false;
+        compaction = false;
+        retention = false;
+        deletions = false;
+        transactions = false;
+        groups = false;
+        finalForceMs = 0;
+        ending = Ending.BROKEN_AFTER_RECOVERY;
+    }
+
     void only(Fault first, Fault... others) {
         faults = EnumSet.of(first, others);
     }
@@ -94,6 +112,17 @@ final class Mix {
     @Override
     public String toString() {
         return "%d nodes, %d voters, %d replicas, %s, compaction %b, retention %b, deletions %b, transactions %b, groups %b, %s, %s"
-                .formatted(nodes, voters, replicas, serverSettings(), compaction, retention, deletions, usesTransactions(), groups, faults, ending);
+                .formatted(
+                        nodes,
+                        voters,
+                        replicas,
+                        serverSettings(),
+                        compaction,
+                        retention,
+                        deletions,
+                        usesTransactions(),
+                        groups,
+                        faults,
+                        ending);
     }
 }

@@ -20,7 +20,8 @@ final class Producer extends Workload {
     private static final int LARGE_BYTES = 48 << 10;
 
     /** The broker no longer knows the producer's last batch, which retention and lost records can cause. */
-    private static final Set<Errors> FORGOTTEN = Set.of(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, Errors.UNKNOWN_PRODUCER_ID);
+    private static final Set<Errors> FORGOTTEN =
+            Set.of(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, Errors.UNKNOWN_PRODUCER_ID);
 
     private final History history;
     private final Copies copies;
@@ -39,7 +40,8 @@ final class Producer extends Workload {
     static List<Write> newBatch(History history, SplittableRandom random, long nowMs, Transaction transaction) {
         return Stream.generate(() -> {
                     String key = random.nextInt(KEYS) + "/" + nowMs / 10_000;
-                    return history.newWrite(key, history.compacted && random.nextInt(3) == 0 ? -1 : random.nextInt(200), transaction);
+                    return history.newWrite(
+                            key, history.compacted && random.nextInt(3) == 0 ? -1 : random.nextInt(200), transaction);
                 })
                 .limit(random.nextInt(1, 4))
                 .toList();
@@ -52,8 +54,8 @@ final class Producer extends Workload {
     @Override
     void step() {
         if (identity == null) {
-            InitProducerIdResponseData response =
-                    client.sendToAny(new InitProducerIdRequestData().setTransactionalId(null), InitProducerIdResponseData.class);
+            InitProducerIdResponseData response = client.sendToAny(
+                    new InitProducerIdRequestData().setTransactionalId(null), InitProducerIdResponseData.class);
             RequestFailed.check(response.errorCode(), "InitProducerId");
             identity = response;
             sequence = 0;
@@ -64,7 +66,11 @@ final class Producer extends Workload {
                     : newBatch(history, random, world.scheduler().nowMs(), none);
         }
         MemoryRecords bytes = MemoryRecords.withIdempotentRecords(
-                Compression.NONE, identity.producerId(), identity.producerEpoch(), sequence, toRecords(batch, client.process().wallClock().millis()));
+                Compression.NONE,
+                identity.producerId(),
+                identity.producerEpoch(),
+                sequence,
+                toRecords(batch, client.process().wallClock().millis()));
         try {
             long offset = records.produce(history.partition, null, bytes);
             copies.requireEnough(history.partition, offset);

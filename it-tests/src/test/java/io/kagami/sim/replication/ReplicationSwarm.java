@@ -68,7 +68,10 @@ final class ReplicationSwarm {
             Health.awaitRecovery(world);
         }
         awaitProgress(workload -> true);
-        world.await(PROGRESS_MS, () -> workloads.stream().filter(Workload::stop).count() == workloads.size(), () -> "A client does not stop");
+        world.await(
+                PROGRESS_MS,
+                () -> workloads.stream().filter(Workload::stop).count() == workloads.size(),
+                () -> "A client does not stop");
         world.await(
                 PROGRESS_MS,
                 () -> histories.stream().allMatch(history -> copies.atRest(history.partition)),
@@ -77,12 +80,23 @@ final class ReplicationSwarm {
     }
 
     private void startClients() {
-        createTopic("plain", 2, mix.retention ? Map.of("segment.ms", "3000", "retention.ms", "8000") : Map.of("segment.ms", "10000"));
+        createTopic(
+                "plain",
+                2,
+                mix.retention ? Map.of("segment.ms", "3000", "retention.ms", "8000") : Map.of("segment.ms", "10000"));
         if (mix.compaction) {
             createTopic(
                     "compacted",
                     1,
-                    Map.of("cleanup.policy", "compact", "segment.ms", "1000", "delete.retention.ms", "1000", "min.cleanable.dirty.ratio", "0.01"));
+                    Map.of(
+                            "cleanup.policy",
+                            "compact",
+                            "segment.ms",
+                            "1000",
+                            "delete.retention.ms",
+                            "1000",
+                            "min.cleanable.dirty.ratio",
+                            "0.01"));
         }
         for (History history : histories) {
             workloads.add(new Producer(world, history, copies));
@@ -135,17 +149,20 @@ final class ReplicationSwarm {
      */
     private boolean available(Workload workload, Node broken, boolean recovered) {
         ClusterImage image = world.image();
-        return image == null || image.topics().values().stream().allMatch(topic -> IntStream.range(0, topic.partitions())
-                .filter(number -> workload.needs(topic.name(), number))
-                .allMatch(number -> available(image, topic, topic.partition(number), broken.id(), recovered)));
+        return image == null
+                || image.topics().values().stream().allMatch(topic -> IntStream.range(0, topic.partitions())
+                        .filter(number -> workload.needs(topic.name(), number))
+                        .allMatch(number -> available(image, topic, topic.partition(number), broken.id(), recovered)));
     }
 
-    private static boolean available(ClusterImage image, TopicImage topic, PartitionImage partition, int broken, boolean recovered) {
+    private static boolean available(
+            ClusterImage image, TopicImage topic, PartitionImage partition, int broken, boolean recovered) {
         long others = partition.replicas().stream().filter(id -> id != broken).count();
         return others >= image.policy(topic).minIsr(partition)
                 && (recovered
                         || !partition.replicas().contains(broken)
-                        || Stream.concat(partition.isr().stream(), partition.elr().stream()).anyMatch(id -> id != broken));
+                        || Stream.concat(partition.isr().stream(), partition.elr().stream())
+                                .anyMatch(id -> id != broken));
     }
 
     /** A survivor that had every partition in sync loses nothing. */
@@ -161,8 +178,14 @@ final class ReplicationSwarm {
         long sinceMs = world.scheduler().nowMs();
         Predicate<Workload> stalled = workload -> !workload.progressedSince(sinceMs) && expected.test(workload);
         BooleanSupplier done = () -> workloads.stream().noneMatch(stalled);
-        world.await(PROGRESS_MS, done, () -> "No progress of "
-                + workloads.stream().filter(stalled).map(workload -> workload + " (" + workload.lastFailure() + ")").toList()
-                + ": " + Health.describe(world));
+        world.await(
+                PROGRESS_MS,
+                done,
+                () -> "No progress of "
+                        + workloads.stream()
+                                .filter(stalled)
+                                .map(workload -> workload + " (" + workload.lastFailure() + ")")
+                                .toList()
+                        + ": " + Health.describe(world));
     }
 }

@@ -63,7 +63,8 @@ final class TransactionalProducer extends Workload {
 
     private void initialize() {
         coordinator = client.coordinator(TRANSACTION_KEY, id);
-        InitProducerIdRequestData request = new InitProducerIdRequestData().setTransactionalId(id).setTransactionTimeoutMs(TIMEOUT_MS);
+        InitProducerIdRequestData request =
+                new InitProducerIdRequestData().setTransactionalId(id).setTransactionTimeoutMs(TIMEOUT_MS);
         InitProducerIdResponseData response = client.send(coordinator, request, InitProducerIdResponseData.class);
         RequestFailed.check(response.errorCode(), "InitProducerId");
         identity = response;
@@ -80,7 +81,8 @@ final class TransactionalProducer extends Workload {
                 .add(new AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic()
                         .setName(partition.topic())
                         .setPartitions(List.of(partition.partition())));
-        untilNotConcurrent("AddPartitionsToTxn", () -> client.send(coordinator, request, ADD_PARTITIONS_VERSION, AddPartitionsToTxnResponseData.class)
+        untilNotConcurrent("AddPartitionsToTxn", () -> client.send(
+                        coordinator, request, ADD_PARTITIONS_VERSION, AddPartitionsToTxnResponseData.class)
                 .resultsByTopicV3AndBelow()
                 .find(partition.topic())
                 .resultsByPartition()
@@ -109,7 +111,8 @@ final class TransactionalProducer extends Workload {
                 .setProducerId(identity.producerId())
                 .setProducerEpoch(identity.producerEpoch())
                 .setCommitted(commit);
-        untilNotConcurrent("EndTxn", () -> client.send(coordinator, request, END_VERSION, EndTxnResponseData.class).errorCode());
+        untilNotConcurrent("EndTxn", () -> client.send(coordinator, request, END_VERSION, EndTxnResponseData.class)
+                .errorCode());
         if (commit) {
             transaction.onCommitAcknowledged();
         }
@@ -117,7 +120,9 @@ final class TransactionalProducer extends Workload {
 
     private void untilNotConcurrent(String what, IntSupplier request) {
         int code = request.getAsInt();
-        for (int attempt = 1; code == Errors.CONCURRENT_TRANSACTIONS.code() && attempt < CONCURRENT_ATTEMPTS_MAX; attempt++) {
+        for (int attempt = 1;
+                code == Errors.CONCURRENT_TRANSACTIONS.code() && attempt < CONCURRENT_ATTEMPTS_MAX;
+                attempt++) {
             world.sleep(CONCURRENT_BACKOFF_MS);
             code = request.getAsInt();
         }
@@ -132,6 +137,7 @@ final class TransactionalProducer extends Workload {
     @Override
     boolean needs(String topic, int partition) {
         return topic.equals(Topic.TRANSACTION_STATE_TOPIC_NAME)
-                || histories.stream().anyMatch(history -> history.partition.equals(new TopicPartition(topic, partition)));
+                || histories.stream()
+                        .anyMatch(history -> history.partition.equals(new TopicPartition(topic, partition)));
     }
 }

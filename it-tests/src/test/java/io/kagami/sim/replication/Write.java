@@ -1,7 +1,7 @@
 package io.kagami.sim.replication;
 
-import io.kagami.sim.world.Violation;
 import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Violation;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.apache.kafka.common.header.Header;
@@ -33,7 +33,10 @@ record Write(int id, String key, int valueBytes, Transaction transaction) {
         }
 
         void onCommitAcknowledged() {
-            Violation.require(state != State.ABORTED, Invariant.DURABILITY, () -> "A commit of an aborted transaction was acknowledged");
+            Violation.require(
+                    state != State.ABORTED,
+                    Invariant.DURABILITY,
+                    () -> "A commit of an aborted transaction was acknowledged");
             state = State.COMMITTED;
         }
 
@@ -56,8 +59,12 @@ record Write(int id, String key, int valueBytes, Transaction transaction) {
     }
 
     SimpleRecord toRecord(long timestampMs) {
-        Header header = new RecordHeader("id", ByteBuffer.allocate(Integer.BYTES).putInt(id).array());
+        Header header = new RecordHeader(
+                "id", ByteBuffer.allocate(Integer.BYTES).putInt(id).array());
         return new SimpleRecord(
-                timestampMs, key.getBytes(StandardCharsets.UTF_8), tombstone() ? null : new byte[valueBytes], new Header[] {header});
+                timestampMs,
+                key.getBytes(StandardCharsets.UTF_8),
+                tombstone() ? null : new byte[valueBytes],
+                new Header[] {header});
     }
 }

@@ -55,7 +55,7 @@ public abstract class SimProcess implements Platform {
     }
 
     final long wakeUpNanos() {
-        return 1 + random.nextInt(random.nextInt(LATE_ONE_IN) == 0 ? LATE_NANOS_MAX : WAKE_UP_NANOS_MAX);
+        return 1L + random.nextInt(random.nextInt(LATE_ONE_IN) == 0 ? LATE_NANOS_MAX : WAKE_UP_NANOS_MAX);
     }
 
     public final boolean alive() {

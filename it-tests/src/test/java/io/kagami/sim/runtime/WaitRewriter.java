@@ -1,7 +1,7 @@
 package io.kagami.sim.runtime;
 
-import org.objectweb.asm.Handle;
 import org.objectweb.asm.ClassVisitor;
+import org.objectweb.asm.Handle;
 import org.objectweb.asm.Label;
 import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
@@ -13,6 +13,7 @@ final class WaitRewriter extends ClassVisitor implements Opcodes {
     private static final String OBJECT = "Ljava/lang/Object;";
 
     private String owner;
+    private boolean isInterface;
 
     WaitRewriter(ClassVisitor next) {
         super(ASM9, next);
@@ -21,12 +22,16 @@ final class WaitRewriter extends ClassVisitor implements Opcodes {
     @Override
     public void visit(int version, int access, String name, String signature, String parent, String[] interfaces) {
         owner = name;
+        isInterface = (access & ACC_INTERFACE) != 0;
         super.visit(version, access, name, signature, parent, interfaces);
     }
 
     @Override
     public MethodVisitor visitMethod(int access, String name, String type, String signature, String[] thrown) {
-        MethodVisitor calls = new Calls(super.visitMethod(access & ~ACC_SYNCHRONIZED, name, type, signature, thrown));
+        // A mutant can add or remove the method of a lambda only if that is final.
+        int fixed = name.startsWith("lambda$") && (access & ACC_STATIC) == 0 && !isInterface ? ACC_FINAL : 0;
+        MethodVisitor calls =
+                new Calls(super.visitMethod((access & ~ACC_SYNCHRONIZED) | fixed, name, type, signature, thrown));
         return (access & ACC_SYNCHRONIZED) == 0 ? calls : new SynchronizedMethod(calls, (access & ACC_STATIC) != 0);
     }
 
@@ -66,15 +71,19 @@ final class WaitRewriter extends ClassVisitor implements Opcodes {
         /** A method reference. */
         @Override
         public void visitInvokeDynamicInsn(String name, String type, Handle bootstrap, Object... arguments) {
-            if (arguments.length > 1 && arguments[1] instanceof Handle method && awaitsFuture(method.getOwner(), method.getName())) {
-                String withReceiver = "(L" + method.getOwner() + ";" + method.getDesc().substring(1);
+            if (arguments.length > 1
+                    && arguments[1] instanceof Handle method
+                    && awaitsFuture(method.getOwner(), method.getName())) {
+                String withReceiver =
+                        "(L" + method.getOwner() + ";" + method.getDesc().substring(1);
                 arguments[1] = new Handle(H_INVOKESTATIC, WAITS, method.getName(), withReceiver, false);
             }
             super.visitInvokeDynamicInsn(name, type, bootstrap, arguments);
         }
 
         private static boolean awaitsFuture(String target, String name) {
-            return target.equals("java/util/concurrent/CompletableFuture") && (name.equals("join") || name.equals("get"));
+            return target.equals("java/util/concurrent/CompletableFuture")
+                    && (name.equals("join") || name.equals("get"));
         }
 
         private void redirect(String name, String receiver, String type) {

@@ -14,7 +14,6 @@ import java.util.function.Predicate;
 public final class Drive {
     public static final long CAPACITY_BYTES = 1L << 30;
 
-    private static final Predicate<DiskCall> NONE = call -> false;
     private static final long FORCE_NANOS_MIN = 100_000;
     private static final long FORCE_NANOS_MAX = 2_000_000;
 
@@ -28,8 +27,8 @@ public final class Drive {
     private final List<Runnable> hungCalls = new ArrayList<>();
     private Volume volume = new Volume(CAPACITY_BYTES);
     private long forceDelayMs;
-    private Predicate<DiskCall> hangs = NONE;
-    private Predicate<DiskCall> fails = NONE;
+    private Predicate<DiskCall> hangs = call -> false;
+    private Predicate<DiskCall> fails = call -> false;
 
     Drive(Scheduler scheduler) {
         this.scheduler = scheduler;
@@ -72,8 +71,8 @@ public final class Drive {
 
     public void repair() {
         forceDelayMs = 0;
-        hangs = NONE;
-        fails = NONE;
+        hangs = call -> false;
+        fails = call -> false;
         volume.capacity(CAPACITY_BYTES);
         hungCalls.forEach(Runnable::run);
         hungCalls.clear();

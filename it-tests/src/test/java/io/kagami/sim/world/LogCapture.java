@@ -63,7 +63,7 @@ final class LogCapture extends UnsynchronizedAppenderBase<ILoggingEvent> {
 
     /** Judges the root cause. */
     private static boolean isBug(Throwable thrown) {
-        return thrown != null && thrown.getCause() != null
+        return (thrown != null && thrown.getCause() != null)
                 ? isBug(thrown.getCause())
                 : BUGS.stream().anyMatch(type -> type.isInstance(thrown));
     }

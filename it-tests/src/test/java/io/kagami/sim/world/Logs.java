@@ -17,7 +17,9 @@ public final class Logs {
     /** From the batch that contains the offset to the log end. */
     public static List<RecordBatch> batches(LogView log, long from) {
         List<RecordBatch> batches = new ArrayList<>();
-        for (long next = from; next < log.endOffset(); next = batches.get(batches.size() - 1).nextOffset()) {
+        for (long next = from;
+                next < log.endOffset();
+                next = batches.get(batches.size() - 1).nextOffset()) {
             Optional<LogSlice> found = log.read(next, log.endOffset(), Integer.MAX_VALUE, true);
             if (found.isEmpty()) {
                 break;

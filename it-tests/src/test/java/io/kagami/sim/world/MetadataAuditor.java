@@ -17,9 +17,11 @@ final class MetadataAuditor {
     void check(ClusterImage image) {
         int hash = Arrays.hashCode(ClusterSnapshot.encode((ClusterState) image));
         Integer known = hashes.putIfAbsent(image.index(), hash);
-        Violation.require(known == null || known == hash, Invariant.METADATA, () -> "Two images have the index " + image.index());
+        Violation.require(
+                known == null || known == hash, Invariant.METADATA, () -> "Two images have the index " + image.index());
         if (known == null) {
-            image.topics().values().forEach(topic -> topic.partitionImages().forEach(partition -> check(image, partition)));
+            image.topics().values().forEach(topic -> topic.partitionImages()
+                    .forEach(partition -> check(image, partition)));
         }
     }
 
@@ -35,9 +37,14 @@ final class MetadataAuditor {
                 "A lost replica is trusted",
                 partition);
         if (!image.brokers().singleNode()) {
-            require(partition.isr().stream().allMatch(image.brokers()::isActive), "A fenced broker is in the ISR", partition);
             require(
-                    partition.leader() == PartitionImage.NO_LEADER ? partition.isr().isEmpty() : partition.isr().contains(partition.leader()),
+                    partition.isr().stream().allMatch(image.brokers()::isActive),
+                    "A fenced broker is in the ISR",
+                    partition);
+            require(
+                    partition.leader() == PartitionImage.NO_LEADER
+                            ? partition.isr().isEmpty()
+                            : partition.isr().contains(partition.leader()),
                     "The leader and the ISR disagree",
                     partition);
         }

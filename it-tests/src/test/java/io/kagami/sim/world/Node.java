@@ -39,7 +39,7 @@ public final class Node {
     private Predicate<Throwable> expectedFailure = failure -> false;
 
     Node(int id, Machine machine, Scheduler scheduler, MetadataAuditor auditor) {
-this.auditor = auditor;
+        this.auditor = auditor;
         this.id = id;
         this.machine = machine;
         this.scheduler = scheduler;
@@ -131,7 +131,8 @@ this.auditor = auditor;
                 .whenComplete((result, failure) -> {
                     if (failure == null) {
                         broker = result;
-                        started.spawn("audit", () -> BrokerAccess.cluster(result).listen((before, after) -> auditor.check(after)));
+                        started.spawn("audit", () -> BrokerAccess.cluster(result)
+                                .listen((before, after) -> auditor.check(after)));
                     } else {
                         exit(started, "The start failed", failure);
                     }

@@ -59,7 +59,8 @@ public final class World {
                 scheduler.sleep(0);
             } catch (RuntimeException | AssertionError e) {
                 throw new AssertionError(
-                        "-Dseed=" + seed + ": " + e.getMessage() + "\n" + world.description + "\n" +  scheduler.trace().lastEvents() + "\n" + scheduler.suspendedTasks(),
+                        "-Dseed=" + seed + ": " + e.getMessage() + "\n" + world.description + "\n"
+                                + scheduler.trace().lastEvents() + "\n" + scheduler.suspendedTasks(),
                         e);
             }
             world.machines.forEach(machine -> machine.drives()
