@@ -42,10 +42,14 @@ public final class Client {
     private int backoffs;
 
     public Client(World world, String name, Duration requestTimeout) {
+        this(world, name, requestTimeout, world.bootstrapServers());
+    }
+
+    public Client(World world, String name, Duration requestTimeout, List<String> bootstrapServers) {
         this.world = world;
         this.process = world.newMachine(name).newProcess(name);
         ClientOptions options =
-                new ClientOptions(world.bootstrapServers(), name, requestTimeout, CONNECT_TIMEOUT, -1, FRAME_BYTES_MAX);
+                new ClientOptions(bootstrapServers, name, requestTimeout, CONNECT_TIMEOUT, -1, FRAME_BYTES_MAX);
         EventLoopGroup io = process.call(() -> Transports.newGroup(1, "io"));
         this.connections = () -> process.call(() -> new NettyClusterClient(options, io));
         this.cluster = connections.get();

@@ -120,6 +120,37 @@ public final class World {
         await(START_MS, () -> nodes.stream().allMatch(Node::ready), () -> "The cluster does not start");
     }
 
+    /**
+     * Starts a standalone node that is a cluster of its own and not one of {@link #nodes}.
+     *
+     * @param port must differ from that of any cluster that mirrors it, because all addresses are loopback addresses
+     */
+    public Node startOtherCluster(String clusterId, int port, Map<String, String> settings) {
+        Node node =
+                new Node(1, newMachine(clusterId, "/etc", Node.DATA, Node.METADATA), scheduler, new MetadataAuditor());
+        node.settings().putAll(SETTINGS);
+        node.settings()
+                .putAll(Map.of(
+                        "cluster.id",
+                        clusterId,
+                        "node.id",
+                        "1",
+                        "process.roles",
+                        "broker,controller",
+                        "listeners",
+                        "PLAINTEXT://" + node.address(port) + ",CONTROLLER://" + node.address(Node.CONTROLLER_PORT),
+                        "controller.quorum.voters",
+                        "1@" + node.address(Node.CONTROLLER_PORT),
+                        "log.dirs",
+                        Node.DATA,
+                        "metadata.log.dir",
+                        Node.METADATA));
+        node.settings().putAll(settings);
+        node.start();
+        await(START_MS, node::ready, () -> "Cluster " + clusterId + " does not start");
+        return node;
+    }
+
     public List<Node> nodes() {
         return List.copyOf(nodes);
     }
