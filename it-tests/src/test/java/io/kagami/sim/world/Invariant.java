@@ -39,5 +39,9 @@ public enum Invariant {
     /** A lag of 0 was true at its stated time. */
     HONEST_LAG,
     /** After a drain, the destination equals the source, or the command has named the difference. */
-    COMPLETE_DRAIN
+    COMPLETE_DRAIN,
+    /** A stop needs no source, and makes the partitions writable from every state. */
+    FAILOVER,
+    /** After a passed check, a failover succeeds and loses no more than the check has stated. */
+    READINESS
 }
