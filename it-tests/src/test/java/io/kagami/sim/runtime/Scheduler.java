@@ -94,6 +94,11 @@ public final class Scheduler implements AutoCloseable {
         return random.split();
     }
 
+    /** The number of queued events, including cancelled ones that are not due yet. */
+    public int queuedEvents() {
+        return events.size();
+    }
+
     public Trace trace() {
         return trace;
     }

@@ -5,6 +5,7 @@ import io.kagami.sim.disk.Volume;
 import io.kagami.sim.runtime.Scheduler;
 import io.kagami.sim.runtime.Strand;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -29,6 +30,7 @@ public final class Drive {
     private long forceDelayMs;
     private Predicate<DiskCall> hangs = call -> false;
     private Predicate<DiskCall> fails = call -> false;
+    private String faultyPaths = "";
 
     Drive(Scheduler scheduler) {
         this.scheduler = scheduler;
@@ -64,6 +66,12 @@ public final class Drive {
         fails = calls;
     }
 
+    /** Limits {@link #hang} and {@link #fail} to the paths that contain the text, until {@link #repair}. */
+    public Drive under(String text) {
+        faultyPaths = text;
+        return this;
+    }
+
     /** Shrinks the disk, as another program that fills it would. */
     public void leaveFree(long bytes) {
         volume.capacity(volume.usedBytes() + bytes);
@@ -71,6 +79,7 @@ public final class Drive {
 
     public void repair() {
         forceDelayMs = 0;
+        faultyPaths = "";
         hangs = call -> false;
         fails = call -> false;
         volume.capacity(CAPACITY_BYTES);
@@ -78,8 +87,8 @@ public final class Drive {
         hungCalls.clear();
     }
 
-    void call(DiskCall call) throws IOException {
-        while (hangs.test(call)) {
+    void call(DiskCall call, Path path) throws IOException {
+        while (hangs.test(call) && isFaulty(path)) {
             scheduler.await(Strand.Wait.DISK, Long.MAX_VALUE, hungCalls::add);
         }
         if (call == DiskCall.FORCE) {
@@ -87,9 +96,13 @@ public final class Drive {
         } else if (random.nextInt(PREEMPTED_ONE_IN) == 0) {
             take(random.nextLong(PREEMPTED_NANOS_MAX));
         }
-        if (fails.test(call)) {
+        if (fails.test(call) && isFaulty(path)) {
             throw new IOException("Input/output error");
         }
+    }
+
+    private boolean isFaulty(Path path) {
+        return String.valueOf(path).contains(faultyPaths);
     }
 
     private void take(long nanos) {

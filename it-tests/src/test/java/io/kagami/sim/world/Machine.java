@@ -130,7 +130,7 @@ public final class Machine {
         scheduler.trace().mix(call.name().hashCode());
         for (Drive drive : drives.values()) {
             if (drive.volume() == volume) {
-                drive.call(call);
+                drive.call(call, path);
             }
         }
     }
