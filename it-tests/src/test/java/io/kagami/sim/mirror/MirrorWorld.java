@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.config.ConfigResource;
 
 /** A source of three brokers, a real destination, and the mirror "m" between them, under constant audit. Methods without a request take no simulated time. */
@@ -72,15 +73,20 @@ public final class MirrorWorld {
      * @param settings of the server file; an empty value restores the product's default
      */
     public static void simulate(int seeds, int nodes, Map<String, String> settings, Consumer<MirrorWorld> scenario) {
-        long first = Long.getLong("seed", Long.getLong("seeds.from", 1));
-        int count = Long.getLong("seed") != null ? 1 : Integer.getInteger("seeds", seeds);
-        for (long seed = first; seed < first + count; seed++) {
+        for (long seed : seeds(seeds)) {
             World.run(seed, world -> {
                 MirrorWorld mirrored = new MirrorWorld(world, nodes, settings);
                 scenario.accept(mirrored);
                 mirrored.auditor.audit();
             });
         }
+    }
+
+    /** The seeds to run: so many, unless the system properties choose others. */
+    static List<Long> seeds(int seeds) {
+        long first = Long.getLong("seed", Long.getLong("seeds.from", 1));
+        int count = Long.getLong("seed") != null ? 1 : Integer.getInteger("seeds", seeds);
+        return LongStream.range(first, first + count).boxed().toList();
     }
 
     /** Creates the mirror, which then discovers its topics. */
