@@ -17,6 +17,7 @@ import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
@@ -180,6 +181,14 @@ public final class Operator {
                 .filter(each -> each.topic().equals(topic))
                 .flatMap(each -> each.partitions().stream())
                 .filter(each -> each.partition() == partition)
+                .findAny()
+                .orElseThrow();
+    }
+
+    /** @param name groups, configs or acls */
+    public MirrorSync sync(String name) {
+        return describe().syncs().stream()
+                .filter(sync -> sync.name().equals(name))
                 .findAny()
                 .orElseThrow();
     }

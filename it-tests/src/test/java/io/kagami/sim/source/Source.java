@@ -172,6 +172,13 @@ public final class Source {
         return nodes.values().stream().mapToInt(SourceBroker::openConnections).sum();
     }
 
+    /** The open connections that have carried a fetch. */
+    public int openFetchConnections() {
+        return nodes.values().stream()
+                .mapToInt(SourceBroker::openFetchConnections)
+                .sum();
+    }
+
     public List<SourceLog> logs(String topic) {
         return topics.get(topic).partitions;
     }

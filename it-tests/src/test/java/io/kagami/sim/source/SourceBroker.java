@@ -91,6 +91,14 @@ public final class SourceBroker {
         process.network().reset(machine.address(), remote -> true);
     }
 
+    int openFetchConnections() {
+        return running()
+                ? (int) connections.stream()
+                        .filter(channel -> channel.hasAttr(SourceConnection.FETCHED))
+                        .count()
+                : 0;
+    }
+
     int openConnections() {
         return running() ? connections.size() : 0;
     }

@@ -6,6 +6,7 @@ import io.kagami.sim.world.MachineProcess;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.util.AttributeKey;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -14,6 +15,8 @@ import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
 /** Serves the requests of one connection in order, one at a time, as Kafka does. */
 final class SourceConnection extends ChannelInboundHandlerAdapter {
+    static final AttributeKey<Boolean> FETCHED = AttributeKey.valueOf("fetched");
+
     private final Source source;
     private final MachineProcess process;
     private final Channel channel;
@@ -40,6 +43,7 @@ final class SourceConnection extends ChannelInboundHandlerAdapter {
     private void serveNext() {
         Request request = requests.peek();
         if (request != null && request.body() instanceof FetchRequestData fetch) {
+            channel.attr(FETCHED).set(true);
             fetches.serve(fetch, request.version(), this::respond);
         } else if (request != null) {
             respond(apis.respond(request.body()));
