@@ -151,10 +151,13 @@ public final class RunningMirrors implements MirrorEngine {
         }
     }
 
-    /** Applies the dynamic settings to all mirrors. Static settings are unchanged. */
+    /**
+     * Applies the dynamic settings to all mirrors. Static settings are unchanged. Equal settings are passed on too, because the change may have been to a
+     * default of topic configs, against which the mirrors must protect their topics.
+     */
     public synchronized void configure(EngineOptions wanted) {
         EngineOptions now = options.with(wanted);
-        if (closed || now.equals(options)) {
+        if (closed) {
             return;
         }
         options = now;
