@@ -241,17 +241,20 @@ final class DrainRun {
 
     private void verify(List<String> topics) {
         synced.clear();
-        topics.forEach(failures::remove);
         leaders.compareTails(topics, differences -> {
             failures.putAll(differences);
             if (!finished) {
-                syncs.now(topics, problems -> onSynced(topics, problems));
+                syncs.now(topics, problems -> onSynced(topics, differences.keySet(), problems));
             }
         });
     }
 
-    private void onSynced(List<String> topics, List<String> problems) {
+    /** An earlier failure is kept until now, so that a drain that times out during an attempt still names it. */
+    private void onSynced(List<String> topics, Set<String> differing, List<String> problems) {
         for (String topic : topics) {
+            if (!differing.contains(topic)) {
+                failures.remove(topic);
+            }
             List<String> own = problems.isEmpty() ? problems : syncs.problems(List.of(topic));
             if (!own.isEmpty()) {
                 failures.putIfAbsent(topic, "the final sync before the stop failed: " + String.join("; ", own));
