@@ -1,0 +1,96 @@
+package io.kagami.sim.mirror;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.sim.Simulation;
+import io.kagami.sim.disk.DiskCall;
+import io.kagami.sim.world.Node;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A consumer validates its position only when the leader epoch changes, so the epoch must rise between a truncation and the next append. */
+@Simulation
+class TruncationEpochTest extends PartitionScenarios {
+    /** In this order, because the permission for unclean elections stays. */
+    enum Cause {
+        TRUNCATE_LOCAL,
+        RECOPY,
+        UNCLEAN_ELECTION
+    }
+
+    enum Interruption {
+        NONE,
+        CRASH,
+        PAUSE,
+        FAILING_DISK
+    }
+
+    @ParameterizedTest
+    @EnumSource(Interruption.class)
+    void theEpochRisesBeforeTruncatedOffsetsAreRewritten(Interruption interruption) {
+        simulate(() -> {
+            world.source.holes = 0;
+            mirror(2);
+            Node node = world.world.node(1);
+            for (Cause cause : Cause.values()) {
+                // A slow metadata log delays the new epoch, so that the interruption comes before it.
+                node.metadata().slow(200);
+                int epoch = truncate(cause);
+                long end = copy().end();
+                CompletableFuture<Integer> rewrittenIn = new CompletableFuture<>();
+                world.auditor.always(() -> {
+                    if (copy().end() > end) {
+                        rewrittenIn.complete(leaderEpoch());
+                    }
+                });
+                interrupt(interruption, node);
+                world.awaitEqual();
+                assertThat(rewrittenIn.join())
+                        .as("leader epoch after %s", cause)
+                        .isGreaterThan(epoch);
+            }
+        });
+    }
+
+    /** Returns immediately after the truncation, with the leader epoch of that moment. */
+    private int truncate(Cause cause) {
+        if (cause == Cause.UNCLEAN_ELECTION) {
+            world.allowTruncation("t0");
+        }
+        int truncations = copy().truncations();
+        if (cause != Cause.RECOPY) {
+            world.source.nodes.get(source.leader).disconnect();
+            source.crash(1);
+            source.lead(source.leader, 1);
+            produce(1);
+        }
+        if (cause == Cause.TRUNCATE_LOCAL) {
+            awaitPermanentFailure();
+        }
+        if (cause != Cause.UNCLEAN_ELECTION) {
+            world.operator.async(() -> world.operator.recover("t0", Permit.valueOf(cause.name())));
+        }
+        world.await("the truncation by " + cause, () -> copy().truncations() > truncations);
+        return leaderEpoch();
+    }
+
+    private void interrupt(Interruption interruption, Node node) {
+        switch (interruption) {
+            case NONE -> {}
+            case CRASH -> world.crash(false);
+            case PAUSE -> {
+                world.operator.pause("t0");
+                world.run(2000);
+                ok(world.operator.resume("t0"));
+            }
+            case FAILING_DISK -> {
+                node.data().fail(DiskCall::changes);
+                world.run(2000);
+                node.data().repair();
+            }
+        }
+    }
+}
