@@ -110,13 +110,13 @@ final class DiskFaults {
     static void damage(Faults faults, Node node, Fault kind) {
         if (kind == Fault.POWER_LOSS) {
             node.machine().losePower();
-        } else if (faults.budget.survivesAnyTime() && faults.random.nextBoolean()) {
+        } else if (node.running() && faults.budget.survivesAnyTime() && faults.random.nextBoolean()) {
             node.stop().join();
         } else {
             node.kill();
         }
         if (kind == Fault.EMPTY_DISK) {
-            int which = faults.random.nextInt(3);
+            int which = faults.random.nextInt(4) % 3;
             List<Drive> drives = List.of(
                             List.of(node.data()), List.of(node.metadata()), List.of(node.data(), node.metadata()))
                     .get(which);

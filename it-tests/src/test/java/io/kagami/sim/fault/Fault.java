@@ -15,6 +15,7 @@ public enum Fault {
     CLOCK_JUMP(ProcessFaults::clockJump),
     ROLLING_RESTART(ProcessFaults::rollingRestart),
     SITE_RESTART(ProcessFaults::siteRestart),
+    PLANNED_OUTAGE(ProcessFaults::plannedOutage),
     ISOLATION(NetworkFaults::isolate),
     ONE_WAY_CUT(NetworkFaults::cutOneWay),
     DELAY(NetworkFaults::delay),

@@ -11,6 +11,8 @@ final class ProcessFaults {
 
     private static final long ROLLING_STEP_MS = 20_000;
 
+    private static final long QUIET_MS = 1_000;
+
     private ProcessFaults() {}
 
     static void kill(Faults faults) {
@@ -101,8 +103,8 @@ final class ProcessFaults {
         List<Node> nodes = faults.shuffledNodes();
         faults.claim(nodes, () -> {
             Node victim = faults.pick(nodes);
-            List<Fault> damages =
-                    DiskFaults.DAMAGES.stream().filter(faults.kinds::contains).toList();
+                        List<Fault> damages = damages(faults);
+
             for (Node node : nodes) {
                 if (node == victim && !damages.isEmpty() && faults.budget.allowsDamage(node)) {
                     DiskFaults.damage(faults, node, faults.pick(damages));
@@ -115,6 +117,31 @@ final class ProcessFaults {
             }
             startAll(faults);
         });
+    }
+
+    /** The applications stop first, so even with a minimum ISR of 1, the node that stops last may return damaged. */
+    static void plannedOutage(Faults faults) {
+        faults.alone(() -> {
+            List<Node> nodes = faults.shuffledNodes();
+            Node victim = faults.random.nextBoolean() ? nodes.get(nodes.size() - 1) : faults.pick(nodes);
+            faults.note("the site is shut down");
+            Runnable reconnect = faults.world.isolateSite();
+            faults.world.sleep(QUIET_MS);
+            boolean damaged = !damages(faults).isEmpty() && faults.budget.allowsDamage(victim);
+            for (Node node : nodes) {
+                node.stop().join();
+            }
+            if (damaged) {
+                DiskFaults.damage(faults, victim, faults.pick(damages(faults)));
+            }
+            nodes.forEach(faults::backUp);
+            reconnect.run();
+            startAll(faults);
+        });
+    }
+
+    private static List<Fault> damages(Faults faults) {
+        return DiskFaults.DAMAGES.stream().filter(faults.kinds::contains).toList();
     }
 
     static void startAll(Faults faults) {

@@ -109,7 +109,7 @@ final class Copies {
                     log.startOffset(), Math.max(log.endOffset(), history.knownEnd()), read(log, log.startOffset()));
             history.requireLatestValues(all);
             shown.add(
-                    history.compacted ? values(all) : history.onRead(commonStart, commonStart, read(log, commonStart)));
+                    history.compacted ? values(all) : headers(log, commonStart));
         }
         require(
                 shown.stream().distinct().count() == 1,
@@ -124,6 +124,12 @@ final class Copies {
                         .setFirstOffset(each.firstOffset()))
                 .toList();
         return ReadCommitted.entries(from, Logs.batches(log, from), aborted);
+    }
+
+    private static List<List<Long>> headers(LogView log, long from) {
+        return Logs.batches(log, from).stream()
+                .map(batch -> List.of(batch.baseOffset(), (long) batch.partitionLeaderEpoch(), batch.checksum()))
+                .toList();
     }
 
     private static Map<String, Integer> values(List<Write> writes) {

@@ -128,13 +128,21 @@ final class ReplicationSwarm {
         if (recovered) {
             Health.awaitRecovery(world);
         }
-        Node broken = faults.budget().damaged().orElse(world.node(random.nextInt(mix.nodes) + 1));
+        Node broken = faults.budget().damaged().orElseGet(this::nodeToBreak);
         world.nodes().forEach(node -> node.machine().drives().forEach(drive -> drive.slow(mix.finalForceMs)));
         Runnable repair = faults.breakForGood(broken);
         awaitProgress(workload -> available(workload, broken, recovered));
         admin.retry(PROGRESS_MS, this::createProbeTopic);
         world.nodes().forEach(node -> node.machine().drives().forEach(drive -> drive.slow(0)));
         repair.run();
+    }
+
+    /** Often the leader of the quorum. */
+    private Node nodeToBreak() {
+        return world.nodes().stream()
+                .filter(node -> node.ready() && node.cluster().quorum().leading() && random.nextBoolean())
+                .findAny()
+                .orElse(world.node(random.nextInt(mix.nodes) + 1));
     }
 
     /** Needs only the metadata quorum. */

@@ -174,9 +174,18 @@ public final class World {
 
     /** Cuts all links of a machine in both directions, and returns the action that restores them. */
     public Runnable isolate(Machine machine) {
+        return isolate(List.of(machine));
+    }
+
+    /** The nodes reach only each other. */
+    public Runnable isolateSite() {
+        return isolate(nodes.stream().map(Node::machine).toList());
+    }
+
+    private Runnable isolate(List<Machine> inside) {
         List<Network.Link> links = new ArrayList<>();
         for (Machine other : machines) {
-            if (other != machine) {
+            for (Machine machine : inside.contains(other) ? List.<Machine>of() : inside) {
                 links.add(network.link(machine.address(), other.address()));
                 links.add(network.link(other.address(), machine.address()));
             }
