@@ -1,25 +1,47 @@
 package io.kagami.broker.core.replication;
 
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import java.time.InstantSource;
+import io.kagami.log.LogDirectories;
+import io.kagami.log.LogOptions;
+import io.kagami.log.LogName;
+import io.kagami.log.PartitionLog;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.cluster.SimLog;
 import io.kagami.broker.core.cluster.Truncation;
 import io.kagami.log.LogView;
-import java.util.Arrays;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class TruncationsTest {
     private static final long START = 10;
 
+    @AutoClose
+    private LogDirectories directory;
+
+    @BeforeEach
+    void open(@TempDir Path path) {
+        directory = LogDirectories.open(List.of(path), name -> LogOptions.DEFAULT, InstantSource.system(), 1);
+    }
+
     /** One batch for each epoch, from offset {@link #START}. */
-    private static LogView log(String epochs) {
-        return SimLog.withEpochs(
-                START,
-                Arrays.stream(epochs.split(" ", -1))
-                        .filter(epoch -> !epoch.isEmpty())
-                        .map(Integer::valueOf)
-                        .toList());
+    private LogView log(String epochs) {
+        PartitionLog log = directory.create(new LogName("t", 0), new UUID(1, 1), LogOptions.DEFAULT);
+        log.restartAt(START);
+        for (String epoch : epochs.isEmpty() ? new String[0] : epochs.split(" ", -1)) {
+            MemoryRecords batch = MemoryRecords.withRecords(
+                    log.view().endOffset(), Compression.NONE, Integer.valueOf(epoch), new SimpleRecord(1, new byte[1]));
+            log.appendMirroredUpTo(Integer.MAX_VALUE, batch.buffer()).orElseThrow();
+        }
+        return log.view();
     }
 
     @ParameterizedTest
