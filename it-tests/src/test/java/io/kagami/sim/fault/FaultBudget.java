@@ -60,8 +60,9 @@ public final class FaultBudget {
     /** Whether every partition commits on two replicas, so that the damage may also come later. */
     boolean survivesAnyTime() {
         ClusterImage image = world.image();
-                return image != null && image.topics().values().stream()
-                .allMatch(topic -> topic.partitionImages().stream().allMatch(partition -> image.policy(topic).minIsr(partition) > 1));
+        return image != null
+                && image.topics().values().stream().allMatch(topic -> topic.partitionImages().stream()
+                        .allMatch(partition -> image.policy(topic).minIsr(partition) > 1));
     }
 
     void repairing() {

@@ -103,7 +103,7 @@ final class ProcessFaults {
         List<Node> nodes = faults.shuffledNodes();
         faults.claim(nodes, () -> {
             Node victim = faults.pick(nodes);
-                        List<Fault> damages = damages(faults);
+            List<Fault> damages = damages(faults);
 
             for (Node node : nodes) {
                 if (node == victim && !damages.isEmpty() && faults.budget.allowsDamage(node)) {

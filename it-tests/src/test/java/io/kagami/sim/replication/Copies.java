@@ -108,8 +108,7 @@ final class Copies {
             List<Write> all = history.onRead(
                     log.startOffset(), Math.max(log.endOffset(), history.knownEnd()), read(log, log.startOffset()));
             history.requireLatestValues(all);
-            shown.add(
-                    history.compacted ? values(all) : headers(log, commonStart));
+            shown.add(history.compacted ? values(all) : headers(log, commonStart));
         }
         require(
                 shown.stream().distinct().count() == 1,

@@ -32,6 +32,7 @@ final class Mix {
     boolean deletions;
     boolean transactions;
     boolean groups;
+    boolean recycling;
 
     /** Of every fsync while a node stays broken. */
     long finalForceMs;
@@ -53,6 +54,7 @@ final class Mix {
         deletions = random.nextInt(3) == 0;
         transactions = random.nextBoolean();
         groups = random.nextBoolean();
+        recycling = random.nextInt(3) == 0;
         finalForceMs = random.nextInt(4) == 0 ? 150 : 0;
         faults = Fault.draw(random);
         ending = Ending.values()[random.nextInt(9) / 4];
@@ -75,6 +77,7 @@ final class Mix {
         deletions = false;
         transactions = false;
         groups = false;
+        recycling = false;
         finalForceMs = 0;
         ending = Ending.BROKEN_AFTER_RECOVERY;
     }
@@ -111,7 +114,7 @@ final class Mix {
 
     @Override
     public String toString() {
-        return "%d nodes, %d voters, %d replicas, %s, compaction %b, retention %b, deletions %b, transactions %b, groups %b, %s, %s"
+        return "%d nodes, %d voters, %d replicas, %s, compaction %b, retention %b, deletions %b, transactions %b, groups %b, recycling %b, %s, %s"
                 .formatted(
                         nodes,
                         voters,
@@ -122,6 +125,7 @@ final class Mix {
                         deletions,
                         usesTransactions(),
                         groups,
+                        recycling,
                         faults,
                         ending);
     }

@@ -26,18 +26,27 @@ class ReplicationMutantsTest {
                     "a follower acknowledges what it has not received",
                     LOSS,
                     mix -> mix.only(Fault.DELAY),
-                    edit("broker/api/fetch/FollowerReader", "wanted.currentLeaderEpoch(), offset, wanted", "wanted.currentLeaderEpoch(), view.endOffset(), wanted")),
+                    edit(
+                            "broker/api/fetch/FollowerReader",
+                            "wanted.currentLeaderEpoch(), offset, wanted",
+                            "wanted.currentLeaderEpoch(), view.endOffset(), wanted")),
             mutant(
                     "the high watermark rises below the minimum ISR",
                     LOSS,
                     mix -> mix.only(Fault.STOP, Fault.ISOLATION),
-                    edit("broker/core/replication/ReplicaState", "return image.isr().size() < minIsr;", "return false;"),
+                    edit(
+                            "broker/core/replication/ReplicaState",
+                            "return image.isr().size() < minIsr;",
+                            "return false;"),
                     edit("broker/partition/ReplicaRole", "watermarks != null && image.isr().size() < minIsr", "false")),
             mutant(
                     "a follower keeps divergent records",
                     LOSS,
                     mix -> mix.only(Fault.ISOLATION, Fault.ONE_WAY_CUT),
-                    edit("broker/api/fetch/FollowerReader", "Divergence.find(view, offset, wanted.lastFetchedEpoch())", "Optional.empty()")),
+                    edit(
+                            "broker/api/fetch/FollowerReader",
+                            "Divergence.find(view, offset, wanted.lastFetchedEpoch())",
+                            "Optional.empty()")),
             mutant(
                     "a power loss counts as a clean shutdown",
                     LOSS,
@@ -80,7 +89,10 @@ class ReplicationMutantsTest {
                         mix.only(Fault.KILL);
                     },
                     edit("broker/partition/ReplicaRole", "guard.mayContinue(fetch, lastEpoch, view)", "true"),
-                    edit("broker/partition/ReplicaRole", "guard.removalBound(node.nowMs().getAsLong())", "Long.MAX_VALUE")),
+                    edit(
+                            "broker/partition/ReplicaRole",
+                            "guard.removalBound(node.nowMs().getAsLong())",
+                            "Long.MAX_VALUE")),
             mutant(
                     "a voter with an empty disk is not replaced",
                     Set.of(Invariant.PROGRESS),
@@ -104,7 +116,10 @@ class ReplicationMutantsTest {
                         mix.sharedDisk = true;
                         mix.only(Fault.FULL_DISKS, Fault.KILL);
                     },
-                    edit("log/disk/DiskSpace", "SpaceFloor.bytes(floorSetting.getAsLong(), now.capacityBytes())", "0")));
+                    edit(
+                            "log/disk/DiskSpace",
+                            "SpaceFloor.bytes(floorSetting.getAsLong(), now.capacityBytes())",
+                            "0")));
 
     private static Mutant mutant(String name, Set<Invariant> expected, Consumer<Mix> aim, Mutant.Edit... edits) {
         Consumer<Mix> aimed = mix -> {

@@ -36,6 +36,8 @@ final class ReplicationSwarm {
     private final List<History> histories = new ArrayList<>();
     private final List<Workload> workloads = new ArrayList<>();
 
+    private boolean recoveredAlone;
+
     private ReplicationSwarm(World world, Mix mix) {
         this.world = world;
         this.mix = mix;
@@ -108,6 +110,9 @@ final class ReplicationSwarm {
         if (mix.groups) {
             workloads.add(new GroupMember(world, histories.get(0).partition, faults.budget()::exceeded));
         }
+        if (mix.recycling) {
+            workloads.add(new TopicRecycler(world, () -> recoveredAlone ? 1 : mix.replicas));
+        }
         workloads.forEach(Workload::start);
     }
 
@@ -131,7 +136,7 @@ final class ReplicationSwarm {
         Node broken = faults.budget().damaged().orElseGet(this::nodeToBreak);
         world.nodes().forEach(node -> node.machine().drives().forEach(drive -> drive.slow(mix.finalForceMs)));
         Runnable repair = faults.breakForGood(broken);
-        awaitProgress(workload -> available(workload, broken, recovered));
+        awaitProgress(workload -> !(workload instanceof TopicRecycler) && available(workload, broken, recovered));
         admin.retry(PROGRESS_MS, this::createProbeTopic);
         world.nodes().forEach(node -> node.machine().drives().forEach(drive -> drive.slow(0)));
         repair.run();
@@ -179,6 +184,7 @@ final class ReplicationSwarm {
         if (mix.replicas < mix.nodes) {
             faults.budget().exceed();
         }
+        recoveredAlone = true;
         MajorityLoss.recoverOn(world, world.node(random.nextInt(mix.voters) + 1));
     }
 

@@ -1,23 +1,23 @@
 package io.kagami.broker.core.replication;
 
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.UUID;
-import java.time.InstantSource;
-import io.kagami.log.LogDirectories;
-import io.kagami.log.LogOptions;
-import io.kagami.log.LogName;
-import io.kagami.log.PartitionLog;
-import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.SimpleRecord;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.Truncation;
+import io.kagami.log.LogDirectories;
+import io.kagami.log.LogName;
+import io.kagami.log.LogOptions;
 import io.kagami.log.LogView;
+import io.kagami.log.PartitionLog;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.UUID;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
