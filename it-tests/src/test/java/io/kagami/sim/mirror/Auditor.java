@@ -1,5 +1,8 @@
 package io.kagami.sim.mirror;
 
+import java.util.stream.IntStream;
+import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.Receipt;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
@@ -43,6 +46,7 @@ public final class Auditor {
     private final List<Runnable> commits = new ArrayList<>();
     private ClusterImage image;
     private boolean auditing;
+    private long inFlightMs = 1_500;
 
     /** One replica at the moment of an audit, with its node's own metadata. */
     record Sighting(
@@ -63,6 +67,19 @@ public final class Auditor {
     /** Only for a scenario that breaks a promise's precondition on purpose, for example by rolling back a disk. */
     public void waive(Invariant invariant) {
         waived.add(invariant);
+    }
+
+    /** Sets how long an append may still land after the state or the metadata has changed. Pauses and hung disks prolong it. */
+    public void allowInFlight(long ms) {
+        inFlightMs = ms;
+    }
+
+    long inFlightMs() {
+        return inFlightMs;
+    }
+
+    World world() {
+        return world;
     }
 
     /** Adds a check to the end of every audit. It must not wait. */
@@ -163,6 +180,28 @@ public final class Auditor {
                 || number >= newest.partitions()
                 || newest.partition(number).electedEpoch()
                         <= topic.partition(number).electedEpoch();
+    }
+
+    /** A receipt is judged when the logs have been read, and only while its stop is the topic's last command. */
+    void received(Receipt receipt) {
+        commits.add(() -> {
+            TopicImage topic = image.topics().get(receipt.topic());
+            if (topic == null || topic.desiredIndex() != receipt.stopId()) {
+                return;
+            }
+            require(
+                    !topic.stopping() && receipt.partitions().stream().map(Receipt.PartitionReceipt::partition).toList()
+                            .equals(IntStream.range(0, topic.partitions()).boxed().toList()),
+                    Invariant.CLEAN_STOP,
+                    () -> topic + " gets " + receipt);
+            for (Receipt.PartitionReceipt row : receipt.partitions()) {
+                LastPosition position = stores.position(topic.id(), row.partition());
+                require(
+                        position == null || position.stopId() != receipt.stopId() || position.endOffset() == row.lastMirroredOffset(),
+                        Invariant.CLEAN_STOP,
+                        () -> topic.name() + " stopped at " + position + ", but its receipt has " + row);
+            }
+        });
     }
 
     /** The source's commits are recognized by their metadata. They are judged when the logs have been read. */

@@ -1,5 +1,10 @@
 package io.kagami.sim.mirror;
 
+import io.kagami.mirror.core.Desired;
+import java.util.HashSet;
+import io.kagami.mirror.core.LastPosition;
+import io.kagami.sim.world.Node;
+import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupRecord;
 import io.kagami.mirror.core.GroupRules.There;
@@ -92,6 +97,85 @@ public final class Claims {
         }
     }
 
+    /** The partitions being mirrored of which no replica runs, with the last processes of those replicas. */
+    Set<List<?>> leaderless() {
+        Set<List<?>> leaderless = new HashSet<>();
+        for (TopicImage topic : auditor.image().topics().values()) {
+            for (int number = 0; number < topic.partitions() && topic.desired() == Desired.MIRRORING; number++) {
+                PartitionImage partition = topic.partition(number);
+                if (partition.replicas().stream().map(auditor.world()::node).noneMatch(Node::running)) {
+                    leaderless.add(List.of(topic.name(), number, partition.replicas().stream().map(id -> auditor.world().node(id).process()).toList()));
+                }
+            }
+        }
+        return leaderless;
+    }
+
+    /** @param leaderless as of the request */
+    void checkSilent(MirrorDescription description, Set<List<?>> leaderless) {
+        for (List<?> silent : leaderless().stream().filter(leaderless::contains).toList()) {
+            description.topics().stream().filter(topic -> topic.topic().equals(silent.get(0))).forEach(topic -> auditor.require(
+                    topic.partitions().stream().anyMatch(partition -> silent.get(1).equals(partition.partition())
+                            && partition.state().equals("UNKNOWN") && partition.lag() == -1),
+                    Invariant.HONEST_LAG,
+                    () -> "partition " + silent.get(1) + " has no running replica, and is described as " + topic));
+        }
+    }
+
+    /** After a failover, the topic has every record that the source had at that time, unless the ledger names it. */
+    public void checkLoss(TopicImage topic, long atMs) {
+        for (int number = 0; number < topic.partitions(); number++) {
+            ReplicaLog copy = auditor.partition(topic, number).leader();
+            LastPosition position = auditor.stores().position(topic.id(), number);
+            long mirrored = position != null ? position.endOffset() : copy.end();
+            for (SourceLog log : source.origins(topic.name(), topic.sourceTopicId(), number)) {
+                Map.Entry<Long, Long> end = ends.get(log).lowerEntry(atMs);
+                if (end != null && atMs >= reliableFromMs.getOrDefault(log, 0L) && !log.understated.contains(mirrored)) {
+                    long last = end.getValue() - 1;
+                    auditor.require(
+                            last < mirrored || auditor.stores().inLedger(topic.id(), number, last, last),
+                            Invariant.READINESS,
+                            () -> topic.name() + " failed over at " + mirrored + ", but the source ended at " + end.getValue() + " at " + atMs + " ms");
+                }
+            }
+        }
+    }
+
+    /** How a node's replica differs from the source's log, apart from what the ledger names or retention has removed; null if it does not. */
+    public String difference(TopicImage topic, int number, int node) {
+        SourceLog log = source.log(topic.name(), number);
+        ReplicaLog copy = auditor.log(node, topic, number);
+        if (copy == null) {
+            return "is missing";
+        }
+        PartitionAudit audit = auditor.partition(topic, number);
+        for (Batch batch : log.history.tailMap(log.start).values()) {
+            Stored stored = copy.batches().get(batch.base());
+            if (!batch.removed() && !expired(topic, copy, batch)
+                    && (stored == null || !batch.same(audit.origin(stored)))
+                    && !auditor.stores().inLedger(topic.id(), number, batch.base(), batch.next() - 1)) {
+                return "lacks " + batch + " and ends at " + copy.end();
+            }
+        }
+        for (Stored stored : copy.batches().values()) {
+            Batch origin = audit.origin(stored);
+            if (origin == null || !(origin.removed() || origin.same(log.history.get(stored.base())))) {
+                return "has " + stored + ", which the source has not";
+            }
+        }
+        long start = Math.min(log.start, copy.end());
+        return copy.start() == start || (copy.start() > start && expires(topic)) ? null : "starts at " + copy.start() + " instead of " + log.start;
+    }
+
+    /** The scripted source does not enforce its own retention, but the destination does. */
+    private boolean expires(TopicImage topic) {
+        return source.configs.getOrDefault(topic.name(), Map.of()).containsKey("retention.ms");
+    }
+
+    private boolean expired(TopicImage topic, ReplicaLog copy, Batch batch) {
+        return batch.next() <= copy.start() && expires(topic);
+    }
+
     /** @param response of a drain that has just succeeded for the topic, while the source has not changed since */
     public void checkDrained(String name, MirrorResponse response) {
         String said = response.topics().stream()
@@ -125,7 +209,7 @@ public final class Claims {
             boolean named = said.contains("ledger")
                     && auditor.stores().inLedger(local.id(), partition, batch.base(), batch.next() - 1);
             require(
-                    batch.removed() || named || (copy != null && batch.same(audit.origin(copy))),
+                    batch.removed() || named || expired(local, audit.leader(), batch) || (copy != null && batch.same(audit.origin(copy))),
                     local.name() + "-" + partition + " lacks " + batch,
                     said);
         }

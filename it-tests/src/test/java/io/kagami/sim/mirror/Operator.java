@@ -1,5 +1,6 @@
 package io.kagami.sim.mirror;
 
+import java.util.Set;
 import io.kagami.broker.core.mirror.LedgerJson;
 import io.kagami.cli.CliAccess;
 import io.kagami.mirror.core.LedgerEntry;
@@ -167,12 +168,15 @@ public final class Operator {
     /** Also audits every lag of 0 in it. An error of the whole request is thrown. */
     public MirrorDescription describe() {
         long requestedAtMs = world.scheduler().nowMs();
+        auditor.audit();
+        Set<List<?>> leaderless = auditor.claims().leaderless();
         var response = send(
                 PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
                 new DescribeClusterMirrorsRequest(List.of(mirror)),
                 DescribeClusterMirrorsResponse.class);
         RequestFailed.check(response.errorCode(), response.errorMessage());
         auditor.claims().checkLags(response.mirrors().get(0), requestedAtMs);
+        auditor.claims().checkSilent(response.mirrors().get(0), leaderless);
         return response.mirrors().get(0);
     }
 

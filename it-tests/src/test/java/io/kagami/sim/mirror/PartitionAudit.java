@@ -1,5 +1,6 @@
 package io.kagami.sim.mirror;
 
+import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupRecord;
 import io.kagami.mirror.core.ConfigRules;
@@ -37,8 +38,6 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /** Checks the replicas of one destination partition against the source, the ledger and the stored state. */
 final class PartitionAudit {
-    /** How long an append may still land after the state or the metadata has changed. */
-    private static final long IN_FLIGHT_MS = 1_500;
 
     private static final Set<Permit> TRUNCATING = EnumSet.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY);
 
@@ -56,10 +55,12 @@ final class PartitionAudit {
     private ReplicaLog leader;
     private int leaderTruncations;
     private int leaderEpoch = -1;
+    private long ledAtMs = -1;
+    private PartitionState lastState;
     private long highestVisible;
     private boolean permitted;
     private boolean readOnly;
-    private long lastWritableMs = -IN_FLIGHT_MS;
+    private long lastWritableMs = Integer.MIN_VALUE;
     private long lastMirroringMs;
 
     PartitionAudit(Auditor auditor, Source source, int number) {
@@ -105,7 +106,49 @@ final class PartitionAudit {
                 checkReleased(now, state);
             }
             readOnly = !writable;
+            ledAtMs = source.env.nowMs();
+            checkRecovered(state);
+        } else if (!writable) {
+            checkFollower(now);
         }
+    }
+
+    /** An in-sync replica without a pending truncation holds a prefix of the leader's log. */
+    private void checkFollower(Sighting now) {
+        PartitionImage image = topic.partition(number);
+        if (ledAtMs == source.env.nowMs()
+                && image.leaderEpoch() == leaderEpoch
+                && image.isr().contains(now.node().id())
+                && !image.mirroring().pointDue()
+                && !image.mirroring().pending().containsKey(now.node().id())) {
+            requirePrefix(now.node().id(), now.log());
+        }
+    }
+
+    /** The recovery from an unclean election on the source also waits for replicas that are down. */
+    private void checkRecovered(PartitionState state) {
+        if (lastState != null
+                && state != null
+                && lastState.phase() == Phase.ULE_RECOVERY
+                && state.phase() == Phase.MIRRORING
+                && state.stateEpoch() == lastState.stateEpoch() + 1) {
+            for (int node : topic.partition(number).replicas()) {
+                ReplicaLog log = auditor.log(node, topic, number);
+                if (log != null && topic.partition(number).mirroring().pending().containsKey(node)
+                        && !auditor.world().node(node).running()) {
+                    requirePrefix(node, log);
+                }
+            }
+        }
+        lastState = state;
+    }
+
+    private void requirePrefix(int node, ReplicaLog log) {
+        Map.Entry<Long, Stored> last = log.batches().lastEntry();
+        require(
+                last == null || last.getValue().next() <= leader.start() || has(leader, last.getValue()),
+                Invariant.CONSISTENCY,
+                () -> "has " + last.getValue() + " on node " + node + ", which its leader has not");
     }
 
     /** @param restarted the batch may be older than the last audit of its node */
@@ -126,7 +169,7 @@ final class PartitionAudit {
         boolean fresh = !known && !restarted;
         Batch origin = origin(added);
         if (origin == null) {
-            boolean mayBeLocal = source.env.nowMs() - lastWritableMs < IN_FLIGHT_MS
+            boolean mayBeLocal = source.env.nowMs() - lastWritableMs < auditor.inFlightMs()
                     || (added.header().isControlBatch() && topic.desired() == Desired.STOPPED)
                     || (!fresh
                             && (known || lastWritableMs >= 0 || added.header().isControlBatch()));
@@ -139,7 +182,7 @@ final class PartitionAudit {
                     Invariant.ONE_WRITER,
                     () -> "is writable and gets the source's " + added);
             require(
-                    source.env.nowMs() - lastMirroringMs < IN_FLIGHT_MS,
+                    source.env.nowMs() - lastMirroringMs < auditor.inFlightMs(),
                     Invariant.MIRROR_STATES,
                     () -> "gets " + added + " in " + auditor.stores().state(topic, number));
             require(
@@ -215,6 +258,7 @@ final class PartitionAudit {
                 visible.tailMap(gone.get(0).base()).clear();
                 if (!lostPower && topic.mirror() != null) {
                     checkTruncation(gone, Math.max(log.start(), gone.get(0).base()));
+                    checkRewound(log, gone.get(0).base());
                 }
             }
             leader = log;
@@ -257,6 +301,16 @@ final class PartitionAudit {
                 () -> "lost " + gone + " without permission");
     }
 
+    /** No synced offset may point into the truncated tail. A log that is copied anew gets the same offsets again. */
+    private void checkRewound(ReplicaLog log, long from) {
+        if (!log.batches().headMap(from).isEmpty()) {
+            auditor.stores().offsets(topic.name(), number).forEach((group, commit) -> require(
+                    commit.offset() <= log.end() || !commit.metadata().equals("of " + group),
+                    Invariant.SYNCED_OFFSETS,
+                    () -> "is truncated to " + from + ", and " + group + " keeps " + commit));
+        }
+    }
+
     private void checkReleased(Sighting now, PartitionState state) {
         require(state != null && state.phase() == Phase.STOPPED, Invariant.ONE_WRITER, () -> "is released in " + state);
         NavigableMap<Long, Stored> batches = now.log().batches();
@@ -277,6 +331,14 @@ final class PartitionAudit {
                 Invariant.CLEAN_STOP,
                 () -> "is mirrored to " + position.endOffset() + " and has the resets " + resets);
         for (Stored reset : resets) {
+            require(
+                    now.replica().highWatermark() >= reset.next()
+                            || topic.partition(number).isr().stream()
+                                    .filter(node -> auditor.world().node(node).ready())
+                                    .map(node -> auditor.log(node, topic, number))
+                                    .allMatch(log -> log == null || log.end() >= reset.next()),
+                    Invariant.CLEAN_STOP,
+                    () -> "is released before the reset " + reset + " is replicated");
             Set<Long> open = new TreeSet<>();
             for (Stored batch : batches.headMap(reset.base()).values()) {
                 if (batch.header().isControlBatch()) {

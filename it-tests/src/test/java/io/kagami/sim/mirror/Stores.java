@@ -1,5 +1,8 @@
 package io.kagami.sim.mirror;
 
+import java.util.HashSet;
+import io.kagami.mirror.core.Receipt;
+import java.util.Set;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupRecord;
@@ -47,6 +50,7 @@ public final class Stores {
         final Map<StoreKey, LastPosition> positions = new LinkedHashMap<>();
         final Map<String, LedgerEntry> entries = new LinkedHashMap<>();
         final Map<At, Map<String, GroupRecord.Commit>> offsets = new LinkedHashMap<>();
+        final Set<List<?>> receipts = new HashSet<>();
         ReplicaLog log;
         int truncations;
         long next;
@@ -99,6 +103,11 @@ public final class Stores {
                         && (entry.kind() != LedgerEntry.Kind.QUARANTINED || entry.salvaged() != null));
     }
 
+    /** Whether the topic's last stop has its receipt. */
+    public boolean hasReceipt(TopicImage topic) {
+        return shards.values().stream().anyMatch(shard -> shard.receipts.contains(List.of(topic.id(), topic.desiredIndex())));
+    }
+
     /** By group. */
     public Map<String, GroupRecord.Commit> offsets(String topic, int partition) {
         Map<String, GroupRecord.Commit> all = new TreeMap<>();
@@ -124,7 +133,7 @@ public final class Stores {
                 for (Record row : batch.header()) {
                     switch (id.topic()) {
                         case OwnTopics.MIRROR_STATE -> replayState(shard, row);
-                        case OwnTopics.MIRROR_LEDGER -> replayEntry(shard, row);
+                        case OwnTopics.MIRROR_LEDGER -> replayEntry(shard, row, batch.base() >= judgedFrom);
                         default -> replayOffset(shard, row, batch.base() >= judgedFrom);
                     }
                 }
@@ -139,7 +148,12 @@ public final class Stores {
             shard.states.remove(key);
             shard.positions.remove(key);
         } else if (key instanceof StoreKey.OfPosition) {
-            shard.positions.put(key, StoreRecords.position(Utils.toArray(row.value())));
+            LastPosition after = StoreRecords.position(Utils.toArray(row.value()));
+            LastPosition before = shard.positions.put(key, after);
+            auditor.require(
+                    before == null || before.stopId() != after.stopId() || after.equals(before.lowered(after.endOffset())),
+                    Invariant.CLEAN_STOP,
+                    () -> key + " had " + before + " and gets " + after);
         } else if (key instanceof StoreKey.OfState) {
             PartitionState after =
                     StoreRecords.state(Utils.toArray(row.value())).state();
@@ -158,12 +172,17 @@ public final class Stores {
         }
     }
 
-    private static void replayEntry(Shard shard, Record row) {
+    private void replayEntry(Shard shard, Record row, boolean judge) {
         String identity = Utils.utf8(row.key());
         if (!row.hasValue()) {
             shard.entries.remove(identity);
         } else if (!LedgerJson.isReceipt(identity)) {
             shard.entries.put(identity, LedgerJson.readEntry(Utils.utf8(row.value())));
+        } else {
+            Receipt receipt = LedgerJson.readReceipt(Utils.utf8(row.value()));
+            if (shard.receipts.add(List.of(receipt.topicId(), receipt.stopId())) && judge) {
+                auditor.received(receipt);
+            }
         }
     }
 

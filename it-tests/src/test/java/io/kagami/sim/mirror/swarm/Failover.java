@@ -1,0 +1,137 @@
+package io.kagami.sim.mirror.swarm;
+
+import io.kagami.sim.mirror.Applications;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.protocol.Errors;
+import io.kagami.sim.fault.Health;
+import io.kagami.sim.world.Invariant;
+import java.util.List;
+import io.kagami.sim.fault.MajorityLoss;
+import java.util.Map;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.sim.mirror.MirrorWorld;
+import io.kagami.sim.world.Node;
+import io.kagami.sim.mirror.Operator;
+import io.kagami.mirror.core.Permit;
+import io.kagami.sim.client.RequestFailed;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.sim.world.World;
+/** The two promises about a failover: a stop works in a disaster, and a passed check is right. */
+final class Failover {
+    /** Covers the default replica.lag.time.max.ms twice, for a hung disk and for the ISR. */
+    private static final long PATIENCE_MS = 120_000;
+    /** For this long after its last measurement, the check counts an idle partition as lag 0. */
+    private static final long IDLE_MS = 3_000;
+    private static final long SLOW_FSYNC_MS = 400;
+
+    private final MirrorSwarm run;
+    private final MirrorWorld world;
+
+    Failover(MirrorSwarm run, MirrorWorld world) {
+        this.run = run;
+        this.world = world;
+    }
+
+    /** The partitions are in whatever state the events have left them. */
+    void inDisaster(Mix.Handicap handicap) {
+        world.source.stopAll();
+        List<Node> nodes = world.world.nodes();
+        switch (handicap) {
+            case NONE -> {}
+            case FULL_DISKS -> nodes.forEach(node -> node.data().leaveFree(World.FLOOR_BYTES * 3 / 4));
+            case SLOW_DISKS -> nodes.forEach(node -> node.machine().drives().forEach(drive -> drive.slow(SLOW_FSYNC_MS)));
+            case BROKEN_NODE -> {
+                Health.awaitRecovery(world.world);
+                if (run.survivesNodeLoss()) {
+                    run.faults.breakForGood(run.anyNode());
+                }
+            }
+            case LOST_MAJORITY -> loseMajority();
+        }
+        List<TopicImage> topics = run.topics();
+        stop(topics, Invariant.FAILOVER, Permit.FORCE);
+        if (handicap == Mix.Handicap.FULL_DISKS) {
+            nodes.forEach(node -> node.data().repair());
+        }
+        use(topics, Invariant.FAILOVER);
+    }
+
+    private void loseMajority() {
+        Health.awaitRecovery(world.world);
+        world.auditor.audit();
+        Node survivor = world.world.node(1 + world.random.nextInt(3));
+        if (!world.auditor.image().topics().values().stream()
+                .flatMap(topic -> topic.partitionImages().stream())
+                .allMatch(partition -> partition.replicas().contains(survivor.id()))) {
+            // The records, states and ledger entries that only the other nodes had are gone.
+            List.of(Invariant.NO_UNASKED_TRUNCATION, Invariant.NO_SILENT_GAP, Invariant.SYNCED_OFFSETS, Invariant.ONE_WRITER, Invariant.CLEAN_STOP)
+                    .forEach(world.auditor::waive);
+        }
+        MajorityLoss.recoverOn(world.world, survivor);
+    }
+
+    /** Runs the CLI's check. If it passes, the source is lost, and so is one node unless there was a warning. */
+    boolean ifReady(boolean mayBreakNode) {
+        long checkedAtMs = world.nowMs();
+        Operator.CliResult check = world.operator.cli("mirrors", "--check", "--mirror", MirrorWorld.MIRROR, "--json");
+        world.world.note("EVENT", check.toString().replaceAll("\\s+", " "));
+        if (check.exitCode() != 0) {
+            return false;
+        }
+        world.source.stopAll();
+        List<?> kinds = ((List<?>) check.json().get("findings")).stream().map(finding -> ((Map<?, ?>) finding).get("kind")).toList();
+        if (kinds.isEmpty() && mayBreakNode && world.world.nodes().size() > 1) {
+            run.faults.breakForGood(run.anyNode());
+        }
+        List<TopicImage> topics = run.topics().stream().filter(topic -> topic.mirrored() || !kinds.contains("STOPPED")).toList();
+        stop(topics, Invariant.READINESS);
+        long lagMs = ((Number) check.json().get("lagMs")).longValue();
+        topics.forEach(topic -> world.auditor.claims().checkLoss(topic, checkedAtMs - Math.max(lagMs, IDLE_MS)));
+        use(topics, Invariant.READINESS);
+        return true;
+    }
+
+    private void stop(List<TopicImage> topics, Invariant promise, Permit... permits) {
+        if (topics.isEmpty()) {
+            return;
+        }
+        String names = topics.stream().map(TopicImage::name).collect(Collectors.joining(","));
+        persist(promise, "The stop", () -> {
+            MirrorResponse response = world.operator.stop(names, permits);
+            if (Operator.errorOf(response) != 0) {
+                throw new RequestFailed(Errors.UNKNOWN_SERVER_ERROR, response.toString());
+            }
+        });
+        for (TopicImage topic : topics) {
+            TopicImage stopped = world.topic(topic.name());
+            world.auditor.require(!stopped.mirrored() && !stopped.stopping(), promise, () -> "The stop has succeeded, but left " + stopped);
+        }
+    }
+
+    /** Applications write, transact and commit. */
+    private void use(List<TopicImage> topics, Invariant promise) {
+        Applications applications = world.applications;
+        for (TopicImage topic : topics) {
+            for (int number = 0; number < topic.partitions(); number++) {
+                int partition = number;
+                persist(promise, "A write", () -> applications.produce(topic.name(), partition));
+            }
+            persist(promise, "A transaction", () -> applications.end(applications.begin("tx", topic.name(), 0), true));
+            persist(promise, "A commit", () -> applications.commit(run.source.anyGroup(), topic.name(), 0, 1));
+        }
+    }
+
+    private void persist(Invariant promise, String what, Runnable attempt) {
+        long deadlineMs = world.nowMs() + PATIENCE_MS;
+        while (true) {
+            try {
+                attempt.run();
+                return;
+            } catch (RequestFailed e) {
+                world.world.note("EVENT", what + " failed: " + e.getMessage());
+                world.auditor.require(world.nowMs() < deadlineMs, promise, () -> what + " fails with " + e.getMessage() + "; " + Health.describe(world.world));
+                world.applications.client.backOff();
+            }
+        }
+    }
+}

@@ -1,0 +1,239 @@
+package io.kagami.sim.mirror.swarm;
+
+import java.util.ArrayList;
+import io.kagami.broker.core.cluster.ClusterImage;
+import java.util.function.Consumer;
+import io.kagami.mirror.core.Desired;
+import io.kagami.sim.fault.Faults;
+import io.kagami.sim.fault.Health;
+import io.kagami.sim.world.Invariant;
+import java.util.List;
+import io.kagami.sim.mirror.MirrorWorld;
+import io.kagami.sim.world.Node;
+import io.kagami.mirror.core.PartitionState;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
+import io.kagami.sim.source.Source;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.sim.world.Violation;
+import io.kagami.sim.world.World;
+/**
+ * A mirror runs while the source, the operator and clients act at random and faults hit the destination. The auditor checks the promises
+ * meanwhile. Then the mirror must catch up and drain, or fail over.
+ */
+final class MirrorSwarm {
+    private static final int STEP_MS_MAX = 600;
+    private static final long POLL_MS = 1_000;
+    private static final long CATCH_UP_MS = 180_000;
+    /** Longer than the faults of a node last, even if several follow each other. */
+    private static final long IN_FLIGHT_MS = 60_000;
+    /** The cluster has noticed a broken node by then. */
+    private static final long DETECTION_MS = 70_000;
+    private static final int CHECKS_MAX = 5;
+    private static final List<Event> DURING_DRAIN = List.of(Event.PRODUCE, Event.NEW_TOPIC, Event.QUOTA, Event.COMMIT, Event.MOVE_GROUP, Event.DELETE_GROUP);
+
+    final SourceEvents source;
+    final Commands commands;
+    final Faults faults;
+    private final MirrorWorld world;
+    private final Mix mix;
+    private final Failover failover;
+    private boolean faultsRun;
+
+    private MirrorSwarm(World simulated, Mix mix) {
+        this.mix = mix;
+        this.world = new MirrorWorld(simulated, mix.nodes, mix.serverSettings());
+        this.source = new SourceEvents(world, mix);
+        this.commands = new Commands(world, source);
+        this.faults = new Faults(simulated, mix.faults);
+        this.failover = new Failover(this, world);
+    }
+
+    /** Returns the hash of the run. */
+    static long run(long seed, Consumer<Mix> adjustment) {
+        return World.run(seed, world -> {
+            Mix mix = new Mix(world.scheduler().newRandom());
+            adjustment.accept(mix);
+            world.describe(mix.toString());
+            new MirrorSwarm(world, mix).run();
+        });
+    }
+
+    private void run() {
+        world.configs.putAll(mix.mirrorConfigs());
+        world.startMirror();
+        if (mix.rewinds) {
+            world.allowTruncation("t0");
+            world.allowTruncation("t1");
+        }
+        startFaults();
+        for (int step = 0; step < mix.steps; step++) {
+            world.run(world.random.nextInt(STEP_MS_MAX));
+            commands.describe();
+            if (step == mix.drainAt) {
+                commands.drain(source.anyTopic(), this::changeSource);
+            }
+            happen(mix.events.get(world.random.nextInt(mix.events.size())));
+        }
+        world.world.await(Faults.RECOVERY_MS, () -> !faultsRun, () -> "The faults do not end");
+        commands.awaitResponses();
+        switch (mix.ending) {
+            case DRAIN -> catchUpAndDrain();
+            case CHECKED_FAILOVER -> checkAndFailOver();
+            case DISASTER -> failover.inDisaster(mix.handicap);
+        }
+        world.auditor.audit();
+    }
+
+    private void startFaults() {
+        if (!mix.faults.isEmpty()) {
+            world.auditor.allowInFlight(IN_FLIGHT_MS);
+            faultsRun = true;
+            world.world.scheduler().after(0, () -> {
+                faults.run((long) mix.steps * STEP_MS_MAX / 2);
+                faults.end();
+                faultsRun = false;
+            });
+        }
+    }
+
+    private void happen(Event event) {
+        world.world.note("EVENT", event.name());
+        event.action.accept(this);
+        world.auditor.audit();
+    }
+
+    private void changeSource() {
+        DURING_DRAIN.stream().filter(event -> world.source.env.chance(0.4)).forEach(this::happen);
+    }
+
+    private void catchUpAndDrain() {
+        catchUp();
+        if (survivesNodeLoss()) {
+            Node broken = anyNode();
+            Runnable repair = faults.breakForGood(broken);
+            world.source.topics.values().forEach(topic -> topic.partitions.forEach(world.source::produce));
+            awaitEqual(broken, () -> {});
+            repair.run();
+            awaitEqual(null, () -> {});
+            Health.awaitRecovery(world.world);
+        }
+        for (TopicImage topic : topics()) {
+            if (topic.mirrored() && hasSource(topic)) {
+                commands.drain(topic.name(), this::changeSource);
+            }
+        }
+    }
+
+    /** The first check meets whatever the faults have left. */
+    private void checkAndFailOver() {
+        if (failover.ifReady(true)) {
+            return;
+        }
+        catchUp();
+        boolean breaks = mix.nodes > 1 && world.random.nextInt(3) == 0;
+        if (breaks) {
+            boolean survives = survivesNodeLoss();
+            faults.breakForGood(anyNode());
+            world.run(survives ? world.random.nextInt(10_000) : DETECTION_MS);
+        }
+        for (int checks = 0; checks < CHECKS_MAX; checks++) {
+            changeSource();
+            world.run(world.random.nextInt(5_000));
+            happen(Event.BACKLOG);
+            if (failover.ifReady(!breaks)) {
+                return;
+            }
+        }
+    }
+
+    private void catchUp() {
+        source.heal();
+        Health.awaitRecovery(world.world);
+        if (mix.haltsAtGaps) {
+            commands.attempt(() -> world.operator.alter("retention.gap.policy", null));
+        }
+        boolean restarts = world.random.nextBoolean();
+        world.run(5 * POLL_MS);
+        awaitEqual(null, () -> topics().forEach(topic -> commands.attempt(() -> repair(topic, restarts))));
+        Health.awaitRecovery(world.world);
+    }
+
+    /** What an operator does who wants the topic to be mirrored. */
+    private void repair(TopicImage topic, boolean restarts) {
+        if (!hasSource(topic)) {
+            return;
+        }
+        if (topic.desired() == Desired.PAUSED) {
+            world.operator.resume(topic.name());
+        } else if (restarts && !topic.mirrored() && !topic.stopping()) {
+            world.operator.start(topic.name(), Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH);
+        } else if (topic.mirrored() && world.states(topic.name()).stream().anyMatch(state -> state != null && state.phase() == Phase.FAILED)) {
+            commands.allowTruncation(topic.name(), true);
+            world.operator.recover(topic.name(), Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH);
+        }
+    }
+
+    /** @param broken a node whose replicas may stay behind, or null */
+    private void awaitEqual(Node broken, Runnable meanwhile) {
+        long deadlineMs = world.nowMs() + CATCH_UP_MS;
+        for (int polls = 0; polls == 0 || !problems(broken).isEmpty(); polls++) {
+            Violation.require(world.nowMs() < deadlineMs, Invariant.PROGRESS, () -> problems(broken) + "; " + Health.describe(world.world));
+            if (polls % 10 == 0) {
+                meanwhile.run();
+            }
+            world.run(POLL_MS);
+        }
+    }
+
+    private List<String> problems(Node broken) {
+        List<String> problems = new ArrayList<>();
+        world.source.topics.keySet().stream().filter(name -> world.topic(name) == null && broken == null).forEach(name -> problems.add(name + " is not mirrored"));
+        for (TopicImage topic : topics()) {
+            if (topic.stopping() || (!topic.mirrored() && !world.auditor.stores().hasReceipt(topic))) {
+                problems.add(topic.name() + " is not writable or has no receipt");
+            }
+            boolean copies = topic.desired() == Desired.MIRRORING && hasSource(topic);
+            Phase expected = topic.desired() == Desired.MIRRORING && !copies ? Phase.FAILED : Phase.valueOf(topic.desired().name());
+            if (copies && topic.partitions() != world.source.logs(topic.name()).size()) {
+                problems.add(topic.name() + " lacks partitions");
+            }
+            for (int number = 0; number < topic.partitions(); number++) {
+                String name = topic.name() + "-" + number;
+                PartitionState state = world.state(topic.name(), number);
+                if (state == null || state.phase() != expected) {
+                    problems.add(name + " should be " + expected + " and is " + state);
+                }
+                for (int node : topic.partition(number).replicas()) {
+                    String difference = copies && world.world.node(node) != broken ? world.auditor.claims().difference(topic, number, node) : null;
+                    if (difference != null) {
+                        problems.add(name + " on node " + node + " " + difference);
+                    }
+                }
+            }
+        }
+        return problems;
+    }
+
+    private boolean hasSource(TopicImage topic) {
+        Source.Topic origin = world.source.topics.get(topic.name());
+        return origin != null && origin.id.equals(topic.sourceTopicId());
+    }
+
+    /** The destination's topics that belong to the mirror. */
+    List<TopicImage> topics() {
+        world.auditor.audit();
+        return world.auditor.image().topics().values().stream().filter(topic -> topic.mirror() != null).toList();
+    }
+
+    /** Whether every partition has more replicas than its minimum ISR. */
+    boolean survivesNodeLoss() {
+        ClusterImage image = world.auditor.image();
+        return mix.nodes > 1 && image.topics().values().stream().allMatch(topic -> topic.partitionImages().stream()
+                .allMatch(partition -> partition.replicationFactor() > image.policy(topic).minIsr(partition)));
+    }
+
+    Node anyNode() {
+        return world.world.node(1 + world.random.nextInt(mix.nodes));
+    }
+}
