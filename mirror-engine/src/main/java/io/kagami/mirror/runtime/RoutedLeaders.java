@@ -177,10 +177,12 @@ final class RoutedLeaders implements PartitionLeaders {
     }
 
     /** The partitions of a node that does not respond fail again, which the command reports. */
+    /** A node that leads no partition is asked too, or it would fail the first one that it is elected for. */
     @Override
     public void recheckSource(Runnable then) {
         ask(
                 partitionsOf(mirror.topicNames()),
+                mirror.leadership().otherBrokers(),
                 STATUS_TIMEOUT_MS,
                 (peer, led) -> peer.recheckSource(),
                 responses -> then.run());
