@@ -1,14 +1,13 @@
 package io.kagami.sim.mirror;
 
-import java.util.stream.IntStream;
-import io.kagami.mirror.core.LastPosition;
-import io.kagami.mirror.core.Receipt;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupRecord;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.world.Invariant;
@@ -24,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -128,9 +128,9 @@ public final class Auditor {
         auditing = true;
         try {
             claims.recordEnds();
+            image = Objects.requireNonNullElse(world.image(), image);
             List<Sighting> sightings = new ArrayList<>();
             world.nodes().stream().filter(Node::ready).forEach(node -> look(node, sightings));
-            image = Objects.requireNonNullElse(world.image(), image);
             sightings.sort(Comparator.comparing(sighting -> !sighting.leads()));
             sightings.forEach(sighting ->
                     partition(sighting.topic(), sighting.replica().partition()).check(sighting));
@@ -153,6 +153,7 @@ public final class Auditor {
                     number++) {
                 Partition replica = table.replica(topic.name(), number).orElse(null);
                 if (replica == null
+                        || !replica.readable()
                         || !replica.topicId().equals(topic.id())
                         || topic.partition(number).offline().contains(node.id())) {
                     continue;
@@ -190,14 +191,21 @@ public final class Auditor {
                 return;
             }
             require(
-                    !topic.stopping() && receipt.partitions().stream().map(Receipt.PartitionReceipt::partition).toList()
-                            .equals(IntStream.range(0, topic.partitions()).boxed().toList()),
+                    !topic.stopping()
+                            && receipt.partitions().stream()
+                                    .map(Receipt.PartitionReceipt::partition)
+                                    .toList()
+                                    .equals(IntStream.range(0, topic.partitions())
+                                            .boxed()
+                                            .toList()),
                     Invariant.CLEAN_STOP,
                     () -> topic + " gets " + receipt);
             for (Receipt.PartitionReceipt row : receipt.partitions()) {
                 LastPosition position = stores.position(topic.id(), row.partition());
                 require(
-                        position == null || position.stopId() != receipt.stopId() || position.endOffset() == row.lastMirroredOffset(),
+                        position == null
+                                || position.stopId() != receipt.stopId()
+                                || position.endOffset() == row.lastMirroredOffset(),
                         Invariant.CLEAN_STOP,
                         () -> topic.name() + " stopped at " + position + ", but its receipt has " + row);
             }

@@ -1,13 +1,11 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.mirror.core.Desired;
-import java.util.HashSet;
-import io.kagami.mirror.core.LastPosition;
-import io.kagami.sim.world.Node;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupRecord;
+import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.GroupRules.There;
+import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
@@ -19,7 +17,9 @@ import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.SourceLog.Batch;
 import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Node;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -104,7 +104,12 @@ public final class Claims {
             for (int number = 0; number < topic.partitions() && topic.desired() == Desired.MIRRORING; number++) {
                 PartitionImage partition = topic.partition(number);
                 if (partition.replicas().stream().map(auditor.world()::node).noneMatch(Node::running)) {
-                    leaderless.add(List.of(topic.name(), number, partition.replicas().stream().map(id -> auditor.world().node(id).process()).toList()));
+                    leaderless.add(List.of(
+                            topic.name(),
+                            number,
+                            partition.replicas().stream()
+                                    .map(id -> auditor.world().node(id).process())
+                                    .toList()));
                 }
             }
         }
@@ -114,11 +119,16 @@ public final class Claims {
     /** @param leaderless as of the request */
     void checkSilent(MirrorDescription description, Set<List<?>> leaderless) {
         for (List<?> silent : leaderless().stream().filter(leaderless::contains).toList()) {
-            description.topics().stream().filter(topic -> topic.topic().equals(silent.get(0))).forEach(topic -> auditor.require(
-                    topic.partitions().stream().anyMatch(partition -> silent.get(1).equals(partition.partition())
-                            && partition.state().equals("UNKNOWN") && partition.lag() == -1),
-                    Invariant.HONEST_LAG,
-                    () -> "partition " + silent.get(1) + " has no running replica, and is described as " + topic));
+            description.topics().stream()
+                    .filter(topic -> topic.topic().equals(silent.get(0)))
+                    .forEach(topic -> auditor.require(
+                            topic.partitions().stream()
+                                    .anyMatch(partition -> silent.get(1).equals(partition.partition())
+                                            && partition.state().equals("UNKNOWN")
+                                            && partition.lag() == -1),
+                            Invariant.HONEST_LAG,
+                            () -> "partition " + silent.get(1) + " has no running replica, and is described as "
+                                    + topic));
         }
     }
 
@@ -130,12 +140,15 @@ public final class Claims {
             long mirrored = position != null ? position.endOffset() : copy.end();
             for (SourceLog log : source.origins(topic.name(), topic.sourceTopicId(), number)) {
                 Map.Entry<Long, Long> end = ends.get(log).lowerEntry(atMs);
-                if (end != null && atMs >= reliableFromMs.getOrDefault(log, 0L) && !log.understated.contains(mirrored)) {
+                if (end != null
+                        && atMs >= reliableFromMs.getOrDefault(log, 0L)
+                        && !log.understated.contains(mirrored)) {
                     long last = end.getValue() - 1;
                     auditor.require(
                             last < mirrored || auditor.stores().inLedger(topic.id(), number, last, last),
                             Invariant.READINESS,
-                            () -> topic.name() + " failed over at " + mirrored + ", but the source ended at " + end.getValue() + " at " + atMs + " ms");
+                            () -> topic.name() + " failed over at " + mirrored + ", but the source ended at "
+                                    + end.getValue() + " at " + atMs + " ms");
                 }
             }
         }
@@ -151,7 +164,8 @@ public final class Claims {
         PartitionAudit audit = auditor.partition(topic, number);
         for (Batch batch : log.history.tailMap(log.start).values()) {
             Stored stored = copy.batches().get(batch.base());
-            if (!batch.removed() && !expired(topic, copy, batch)
+            if (!batch.removed()
+                    && !expired(topic, copy, batch)
                     && (stored == null || !batch.same(audit.origin(stored)))
                     && !auditor.stores().inLedger(topic.id(), number, batch.base(), batch.next() - 1)) {
                 return "lacks " + batch + " and ends at " + copy.end();
@@ -164,7 +178,9 @@ public final class Claims {
             }
         }
         long start = Math.min(log.start, copy.end());
-        return copy.start() == start || (copy.start() > start && expires(topic)) ? null : "starts at " + copy.start() + " instead of " + log.start;
+        return copy.start() == start || (copy.start() > start && expires(topic))
+                ? null
+                : "starts at " + copy.start() + " instead of " + log.start;
     }
 
     /** The scripted source does not enforce its own retention, but the destination does. */
@@ -209,7 +225,10 @@ public final class Claims {
             boolean named = said.contains("ledger")
                     && auditor.stores().inLedger(local.id(), partition, batch.base(), batch.next() - 1);
             require(
-                    batch.removed() || named || expired(local, audit.leader(), batch) || (copy != null && batch.same(audit.origin(copy))),
+                    batch.removed()
+                            || named
+                            || expired(local, audit.leader(), batch)
+                            || (copy != null && batch.same(audit.origin(copy))),
                     local.name() + "-" + partition + " lacks " + batch,
                     said);
         }

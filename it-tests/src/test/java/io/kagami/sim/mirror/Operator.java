@@ -1,6 +1,5 @@
 package io.kagami.sim.mirror;
 
-import java.util.Set;
 import io.kagami.broker.core.mirror.LedgerJson;
 import io.kagami.cli.CliAccess;
 import io.kagami.mirror.core.LedgerEntry;
@@ -44,6 +43,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -157,7 +157,10 @@ public final class Operator {
     }
 
     public CheckClusterMirrorResponse check(String topics) {
-        return send(PrivateApi.CHECK_CLUSTER_MIRROR, request(topics), CheckClusterMirrorResponse.class);
+        return send(
+                PrivateApi.CHECK_CLUSTER_MIRROR,
+                request(topics, List.of(MirrorTopicsRequest.MAX_LAG_OPTION + 30_000)),
+                CheckClusterMirrorResponse.class);
     }
 
     /** Compares everything but the records. {@code cli("mirrors", "--verify", ...)} compares them too. */

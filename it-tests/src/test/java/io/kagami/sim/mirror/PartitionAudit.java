@@ -134,7 +134,8 @@ final class PartitionAudit {
                 && state.stateEpoch() == lastState.stateEpoch() + 1) {
             for (int node : topic.partition(number).replicas()) {
                 ReplicaLog log = auditor.log(node, topic, number);
-                if (log != null && topic.partition(number).mirroring().pending().containsKey(node)
+                if (log != null
+                        && topic.partition(number).mirroring().pending().containsKey(node)
                         && !auditor.world().node(node).running()) {
                     requirePrefix(node, log);
                 }
@@ -304,10 +305,12 @@ final class PartitionAudit {
     /** No synced offset may point into the truncated tail. A log that is copied anew gets the same offsets again. */
     private void checkRewound(ReplicaLog log, long from) {
         if (!log.batches().headMap(from).isEmpty()) {
-            auditor.stores().offsets(topic.name(), number).forEach((group, commit) -> require(
-                    commit.offset() <= log.end() || !commit.metadata().equals("of " + group),
-                    Invariant.SYNCED_OFFSETS,
-                    () -> "is truncated to " + from + ", and " + group + " keeps " + commit));
+            auditor.stores()
+                    .offsets(topic.name(), number)
+                    .forEach((group, commit) -> require(
+                            commit.offset() <= log.end() || !commit.metadata().equals("of " + group),
+                            Invariant.SYNCED_OFFSETS,
+                            () -> "is truncated to " + from + ", and " + group + " keeps " + commit));
         }
     }
 

@@ -1,8 +1,5 @@
 package io.kagami.sim.mirror;
 
-import java.util.HashSet;
-import io.kagami.mirror.core.Receipt;
-import java.util.Set;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupRecord;
@@ -14,14 +11,17 @@ import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.sim.mirror.ReplicaLog.Stored;
 import io.kagami.sim.world.Invariant;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -105,7 +105,8 @@ public final class Stores {
 
     /** Whether the topic's last stop has its receipt. */
     public boolean hasReceipt(TopicImage topic) {
-        return shards.values().stream().anyMatch(shard -> shard.receipts.contains(List.of(topic.id(), topic.desiredIndex())));
+        return shards.values().stream()
+                .anyMatch(shard -> shard.receipts.contains(List.of(topic.id(), topic.desiredIndex())));
     }
 
     /** By group. */
@@ -151,7 +152,9 @@ public final class Stores {
             LastPosition after = StoreRecords.position(Utils.toArray(row.value()));
             LastPosition before = shard.positions.put(key, after);
             auditor.require(
-                    before == null || before.stopId() != after.stopId() || after.equals(before.lowered(after.endOffset())),
+                    before == null
+                            || before.stopId() != after.stopId()
+                            || after.equals(before.lowered(after.endOffset())),
                     Invariant.CLEAN_STOP,
                     () -> key + " had " + before + " and gets " + after);
         } else if (key instanceof StoreKey.OfState) {

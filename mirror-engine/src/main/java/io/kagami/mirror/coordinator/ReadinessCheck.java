@@ -121,6 +121,17 @@ final class ReadinessCheck {
         if (active.isEmpty() && selection.refused().isEmpty()) {
             add(Severity.ERROR, "NO_MATCH", "no topic is being mirrored");
         }
+        List<String> stopped = selection.topics().stream()
+                .filter(topic -> topic.desired() == Desired.STOPPED)
+                .map(LocalTopic::name)
+                .toList();
+        if (!stopped.isEmpty() && !active.isEmpty()) {
+            add(
+                    Severity.WARNING,
+                    "STOPPED",
+                    Texts.some(stopped) + ": stopped, so the lag does not cover newer records on the source;"
+                            + " use --start to mirror them again, or --exclude if they have moved");
+        }
         statuses.notes().forEach(note -> add(Severity.WARNING, "SOURCE", note));
         long lagMs = checkPartitions(statuses);
         syncs.problems(names()).forEach(problem -> add(Severity.ERROR, "SYNC", "the last sync failed: " + problem));

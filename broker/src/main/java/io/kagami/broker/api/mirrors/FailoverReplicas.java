@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Decides whether the partitions that a failover writes to have enough in-sync replicas. */
+/** Decides whether the partitions that a failover writes to have enough in-sync replicas, now and after the loss of one node. */
 final class FailoverReplicas {
     private FailoverReplicas() {}
 
@@ -24,12 +24,16 @@ final class FailoverReplicas {
         List<PartitionImage> waiting = new ArrayList<>();
         List<String> full = new ArrayList<>();
         List<String> degraded = new ArrayList<>();
+        List<String> withoutSpare = new ArrayList<>();
         for (TopicImage topic : image.topics().values()) {
             boolean needed = OwnTopics.contains(topic.name())
                     || (mirror.equals(topic.mirror()) && topic.mirrored() && selected.test(topic.name()));
             ReplicationPolicy policy = needed ? image.policy(topic) : null;
             for (int number = 0; needed && number < topic.partitions(); number++) {
                 PartitionImage partition = topic.partition(number);
+                if (image.brokers().nodes().size() > 1 && partition.replicationFactor() <= policy.minIsr(partition)) {
+                    withoutSpare.add(topic.name() + "-" + number);
+                }
                 if (partition.isr().size() < partition.replicationFactor()) {
                     PartitionId id = new PartitionId(topic.id(), number);
                     boolean onFullDisk = partition.replicas().stream()
@@ -62,6 +66,16 @@ final class FailoverReplicas {
         if (!degraded.isEmpty()) {
             findings.add(
                     new MirrorFinding(Severity.WARNING, "REPLICAS", null, Texts.some(degraded) + ": under-replicated"));
+        }
+        if (!withoutSpare.isEmpty()) {
+            findings.add(
+                    new MirrorFinding(
+                            Severity.WARNING,
+                            "REPLICAS",
+                            null,
+                            Texts.some(withoutSpare)
+                                    + ": the replication factor is not above min.insync.replicas, so the loss of one node can block a failover."
+                                    + " Add replicas with kafka-reassign-partitions.sh, and raise default.replication.factor for new topics."));
         }
         return findings;
     }

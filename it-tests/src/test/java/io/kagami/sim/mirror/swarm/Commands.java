@@ -1,25 +1,25 @@
 package io.kagami.sim.mirror.swarm;
 
-import java.util.ArrayList;
-import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.config.ConfigResource;
+import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.ConfigRules;
-import java.util.function.Consumer;
 import io.kagami.mirror.core.Desired;
-import io.kagami.sim.world.Invariant;
-import java.util.List;
-import org.apache.kafka.common.record.internal.MemoryRecords;
+import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
-import java.util.Optional;
-import io.kagami.mirror.core.Permit;
-import java.util.Random;
 import io.kagami.sim.mirror.ReplicaLog;
-import io.kagami.sim.client.RequestFailed;
-import org.apache.kafka.common.record.internal.SimpleRecord;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.sim.world.Invariant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 /** The requests of the operator and of the destination's clients during the faults. They run in the background, and may fail. */
 final class Commands {
     private static final long DRAIN_MS = 15_000;
@@ -87,8 +87,13 @@ final class Commands {
             TopicImage before = world.topic(name);
             MirrorResponse response = noted(pause ? operator.pause(name) : operator.resume(name));
             TopicImage after = world.topic(name);
-            boolean stopped = before != null && after != null && before.desired() == Desired.STOPPED && before.desiredIndex() == after.desiredIndex();
-            world.auditor.require(!stopped || Operator.errorOf(response) != 0, Invariant.MIRROR_STATES,
+            boolean stopped = before != null
+                    && after != null
+                    && before.desired() == Desired.STOPPED
+                    && before.desiredIndex() == after.desiredIndex();
+            world.auditor.require(
+                    !stopped || Operator.errorOf(response) != 0,
+                    Invariant.MIRROR_STATES,
                     () -> name + " is stopped, and a pause or resume succeeds");
         });
     }
@@ -98,7 +103,10 @@ final class Commands {
         int kind = random.nextInt(10);
         stopping.add(name);
         inBackground(() -> {
-            noted(kind < 6 ? operator.stop(name, Permit.FORCE) : kind < 9 ? operator.stop(name) : operator.drain(name, DRAIN_MS));
+            noted(
+                    kind < 6
+                            ? operator.stop(name, Permit.FORCE)
+                            : kind < 9 ? operator.stop(name) : operator.drain(name, DRAIN_MS));
             stopping.remove(name);
         });
     }
@@ -142,7 +150,8 @@ final class Commands {
 
     void allowTruncation(String name, boolean allow) {
         if (world.topic(name) != null) {
-            world.applications.alterConfig(ConfigResource.Type.TOPIC, name, ConfigRules.UNCLEAN_ELECTION, Boolean.toString(allow));
+            world.applications.alterConfig(
+                    ConfigResource.Type.TOPIC, name, ConfigRules.UNCLEAN_ELECTION, Boolean.toString(allow));
         }
     }
 
@@ -166,7 +175,8 @@ final class Commands {
         onPartition(partition -> {
             ReplicaLog log = world.log(partition.topic(), partition.partition());
             if (log != null) {
-                world.applications.commit(group, partition.topic(), partition.partition(), random.nextLong(log.start(), log.end() + 1));
+                world.applications.commit(
+                        group, partition.topic(), partition.partition(), random.nextLong(log.start(), log.end() + 1));
             }
         });
     }

@@ -1,27 +1,28 @@
 package io.kagami.sim.mirror.swarm;
 
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.fault.Health;
+import io.kagami.sim.fault.MajorityLoss;
 import io.kagami.sim.mirror.Applications;
+import io.kagami.sim.mirror.MirrorWorld;
+import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Node;
+import io.kagami.sim.world.World;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
-import io.kagami.sim.fault.Health;
-import io.kagami.sim.world.Invariant;
-import java.util.List;
-import io.kagami.sim.fault.MajorityLoss;
-import java.util.Map;
-import io.kagami.protocol.MirrorMessages.MirrorResponse;
-import io.kagami.sim.mirror.MirrorWorld;
-import io.kagami.sim.world.Node;
-import io.kagami.sim.mirror.Operator;
-import io.kagami.mirror.core.Permit;
-import io.kagami.sim.client.RequestFailed;
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.sim.world.World;
 /** The two promises about a failover: a stop works in a disaster, and a passed check is right. */
 final class Failover {
     /** Covers the default replica.lag.time.max.ms twice, for a hung disk and for the ISR. */
     private static final long PATIENCE_MS = 120_000;
     /** For this long after its last measurement, the check counts an idle partition as lag 0. */
     private static final long IDLE_MS = 3_000;
+
     private static final long SLOW_FSYNC_MS = 400;
 
     private final MirrorSwarm run;
@@ -39,7 +40,8 @@ final class Failover {
         switch (handicap) {
             case NONE -> {}
             case FULL_DISKS -> nodes.forEach(node -> node.data().leaveFree(World.FLOOR_BYTES * 3 / 4));
-            case SLOW_DISKS -> nodes.forEach(node -> node.machine().drives().forEach(drive -> drive.slow(SLOW_FSYNC_MS)));
+            case SLOW_DISKS ->
+                nodes.forEach(node -> node.machine().drives().forEach(drive -> drive.slow(SLOW_FSYNC_MS)));
             case BROKEN_NODE -> {
                 Health.awaitRecovery(world.world);
                 if (run.survivesNodeLoss()) {
@@ -64,7 +66,12 @@ final class Failover {
                 .flatMap(topic -> topic.partitionImages().stream())
                 .allMatch(partition -> partition.replicas().contains(survivor.id()))) {
             // The records, states and ledger entries that only the other nodes had are gone.
-            List.of(Invariant.NO_UNASKED_TRUNCATION, Invariant.NO_SILENT_GAP, Invariant.SYNCED_OFFSETS, Invariant.ONE_WRITER, Invariant.CLEAN_STOP)
+            List.of(
+                            Invariant.NO_UNASKED_TRUNCATION,
+                            Invariant.NO_SILENT_GAP,
+                            Invariant.SYNCED_OFFSETS,
+                            Invariant.ONE_WRITER,
+                            Invariant.CLEAN_STOP)
                     .forEach(world.auditor::waive);
         }
         MajorityLoss.recoverOn(world.world, survivor);
@@ -79,11 +86,14 @@ final class Failover {
             return false;
         }
         world.source.stopAll();
-        List<?> kinds = ((List<?>) check.json().get("findings")).stream().map(finding -> ((Map<?, ?>) finding).get("kind")).toList();
+        List<?> kinds = ((List<?>) check.json().get("findings"))
+                .stream().map(finding -> ((Map<?, ?>) finding).get("kind")).toList();
         if (kinds.isEmpty() && mayBreakNode && world.world.nodes().size() > 1) {
             run.faults.breakForGood(run.anyNode());
         }
-        List<TopicImage> topics = run.topics().stream().filter(topic -> topic.mirrored() || !kinds.contains("STOPPED")).toList();
+        List<TopicImage> topics = run.topics().stream()
+                .filter(topic -> topic.mirrored() || !kinds.contains("STOPPED"))
+                .toList();
         stop(topics, Invariant.READINESS);
         long lagMs = ((Number) check.json().get("lagMs")).longValue();
         topics.forEach(topic -> world.auditor.claims().checkLoss(topic, checkedAtMs - Math.max(lagMs, IDLE_MS)));
@@ -104,7 +114,10 @@ final class Failover {
         });
         for (TopicImage topic : topics) {
             TopicImage stopped = world.topic(topic.name());
-            world.auditor.require(!stopped.mirrored() && !stopped.stopping(), promise, () -> "The stop has succeeded, but left " + stopped);
+            world.auditor.require(
+                    !stopped.mirrored() && !stopped.stopping(),
+                    promise,
+                    () -> "The stop has succeeded, but left " + stopped);
         }
     }
 
@@ -129,7 +142,10 @@ final class Failover {
                 return;
             } catch (RequestFailed e) {
                 world.world.note("EVENT", what + " failed: " + e.getMessage());
-                world.auditor.require(world.nowMs() < deadlineMs, promise, () -> what + " fails with " + e.getMessage() + "; " + Health.describe(world.world));
+                world.auditor.require(
+                        world.nowMs() < deadlineMs,
+                        promise,
+                        () -> what + " fails with " + e.getMessage() + "; " + Health.describe(world.world));
                 world.applications.client.backOff();
             }
         }

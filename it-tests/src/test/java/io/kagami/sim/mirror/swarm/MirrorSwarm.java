@@ -1,22 +1,22 @@
 package io.kagami.sim.mirror.swarm;
 
-import java.util.ArrayList;
 import io.kagami.broker.core.cluster.ClusterImage;
-import java.util.function.Consumer;
+import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.Desired;
-import io.kagami.sim.fault.Faults;
-import io.kagami.sim.fault.Health;
-import io.kagami.sim.world.Invariant;
-import java.util.List;
-import io.kagami.sim.mirror.MirrorWorld;
-import io.kagami.sim.world.Node;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.sim.fault.Faults;
+import io.kagami.sim.fault.Health;
+import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.source.Source;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Node;
 import io.kagami.sim.world.Violation;
 import io.kagami.sim.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
 /**
  * A mirror runs while the source, the operator and clients act at random and faults hit the destination. The auditor checks the promises
  * meanwhile. Then the mirror must catch up and drain, or fail over.
@@ -29,8 +29,10 @@ final class MirrorSwarm {
     private static final long IN_FLIGHT_MS = 60_000;
     /** The cluster has noticed a broken node by then. */
     private static final long DETECTION_MS = 70_000;
+
     private static final int CHECKS_MAX = 5;
-    private static final List<Event> DURING_DRAIN = List.of(Event.PRODUCE, Event.NEW_TOPIC, Event.QUOTA, Event.COMMIT, Event.MOVE_GROUP, Event.DELETE_GROUP);
+    private static final List<Event> DURING_DRAIN =
+            List.of(Event.PRODUCE, Event.NEW_TOPIC, Event.QUOTA, Event.COMMIT, Event.MOVE_GROUP, Event.DELETE_GROUP);
 
     final SourceEvents source;
     final Commands commands;
@@ -153,6 +155,8 @@ final class MirrorSwarm {
         if (mix.haltsAtGaps) {
             commands.attempt(() -> world.operator.alter("retention.gap.policy", null));
         }
+        // A node that has met another cluster at the source's address distrusts it until this command.
+        commands.attempt(() -> world.operator.recover("all"));
         boolean restarts = world.random.nextBoolean();
         world.run(5 * POLL_MS);
         awaitEqual(null, () -> topics().forEach(topic -> commands.attempt(() -> repair(topic, restarts))));
@@ -168,7 +172,9 @@ final class MirrorSwarm {
             world.operator.resume(topic.name());
         } else if (restarts && !topic.mirrored() && !topic.stopping()) {
             world.operator.start(topic.name(), Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH);
-        } else if (topic.mirrored() && world.states(topic.name()).stream().anyMatch(state -> state != null && state.phase() == Phase.FAILED)) {
+        } else if (topic.mirrored()
+                && world.states(topic.name()).stream()
+                        .anyMatch(state -> state != null && state.phase() == Phase.FAILED)) {
             commands.allowTruncation(topic.name(), true);
             world.operator.recover(topic.name(), Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH);
         }
@@ -178,7 +184,10 @@ final class MirrorSwarm {
     private void awaitEqual(Node broken, Runnable meanwhile) {
         long deadlineMs = world.nowMs() + CATCH_UP_MS;
         for (int polls = 0; polls == 0 || !problems(broken).isEmpty(); polls++) {
-            Violation.require(world.nowMs() < deadlineMs, Invariant.PROGRESS, () -> problems(broken) + "; " + Health.describe(world.world));
+            Violation.require(
+                    world.nowMs() < deadlineMs,
+                    Invariant.PROGRESS,
+                    () -> problems(broken) + "; " + Health.describe(world.world));
             if (polls % 10 == 0) {
                 meanwhile.run();
             }
@@ -188,24 +197,34 @@ final class MirrorSwarm {
 
     private List<String> problems(Node broken) {
         List<String> problems = new ArrayList<>();
-        world.source.topics.keySet().stream().filter(name -> world.topic(name) == null && broken == null).forEach(name -> problems.add(name + " is not mirrored"));
+        world.source.topics.keySet().stream()
+                .filter(name -> world.topic(name) == null && broken == null)
+                .forEach(name -> problems.add(name + " is not mirrored"));
         for (TopicImage topic : topics()) {
-            if (topic.stopping() || (!topic.mirrored() && !world.auditor.stores().hasReceipt(topic))) {
+            if (topic.stopping()
+                    || (!topic.mirrored() && !world.auditor.stores().hasReceipt(topic))) {
                 problems.add(topic.name() + " is not writable or has no receipt");
             }
             boolean copies = topic.desired() == Desired.MIRRORING && hasSource(topic);
-            Phase expected = topic.desired() == Desired.MIRRORING && !copies ? Phase.FAILED : Phase.valueOf(topic.desired().name());
+            Phase expected = topic.desired() == Desired.MIRRORING && !copies
+                    ? Phase.FAILED
+                    : Phase.valueOf(topic.desired().name());
             if (copies && topic.partitions() != world.source.logs(topic.name()).size()) {
                 problems.add(topic.name() + " lacks partitions");
             }
             for (int number = 0; number < topic.partitions(); number++) {
                 String name = topic.name() + "-" + number;
                 PartitionState state = world.state(topic.name(), number);
-                if (state == null || state.phase() != expected) {
+                // A pause does not hide a failure that only a stop can end.
+                boolean orphaned =
+                        topic.mirrored() && !hasSource(topic) && state != null && state.phase() == Phase.FAILED;
+                if (!orphaned && (state == null || state.phase() != expected)) {
                     problems.add(name + " should be " + expected + " and is " + state);
                 }
                 for (int node : topic.partition(number).replicas()) {
-                    String difference = copies && world.world.node(node) != broken ? world.auditor.claims().difference(topic, number, node) : null;
+                    String difference = copies && world.world.node(node) != broken
+                            ? world.auditor.claims().difference(topic, number, node)
+                            : null;
                     if (difference != null) {
                         problems.add(name + " on node " + node + " " + difference);
                     }
@@ -223,14 +242,18 @@ final class MirrorSwarm {
     /** The destination's topics that belong to the mirror. */
     List<TopicImage> topics() {
         world.auditor.audit();
-        return world.auditor.image().topics().values().stream().filter(topic -> topic.mirror() != null).toList();
+        return world.auditor.image().topics().values().stream()
+                .filter(topic -> topic.mirror() != null)
+                .toList();
     }
 
     /** Whether every partition has more replicas than its minimum ISR. */
     boolean survivesNodeLoss() {
         ClusterImage image = world.auditor.image();
-        return mix.nodes > 1 && image.topics().values().stream().allMatch(topic -> topic.partitionImages().stream()
-                .allMatch(partition -> partition.replicationFactor() > image.policy(topic).minIsr(partition)));
+        return mix.nodes > 1
+                && image.topics().values().stream().allMatch(topic -> topic.partitionImages().stream()
+                        .allMatch(partition -> partition.replicationFactor()
+                                > image.policy(topic).minIsr(partition)));
     }
 
     Node anyNode() {

@@ -1,14 +1,14 @@
 package io.kagami.sim.mirror.swarm;
 
+import io.kagami.sim.fault.Fault;
 import java.util.ArrayList;
 import java.util.Collections;
-import io.kagami.sim.fault.Fault;
 import java.util.List;
 import java.util.Map;
-import java.util.random.RandomGenerator;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.random.RandomGenerator;
 /** The cluster, the source and the kinds of event and fault that a seed has chosen. A test may change them to aim at one mechanism. */
 final class Mix {
     /** How a run ends. */
@@ -33,6 +33,7 @@ final class Mix {
     int nodes;
     /** 0 leaves the default, as for the minimum ISR. */
     int replicas;
+
     int minIsr;
     boolean shortTimeouts;
     boolean compaction;
@@ -40,6 +41,7 @@ final class Mix {
     boolean transactions;
     /** Whether groups consume everything and truncation is allowed, so that unclean elections rewind them. */
     boolean rewinds;
+
     boolean quarantine;
     boolean haltsAtGaps;
     int fetchVersion;
@@ -52,6 +54,7 @@ final class Mix {
     int drainAt;
     /** Each kind as often as its weight. */
     final List<Event> events = new ArrayList<>();
+
     Set<Fault> faults;
     Ending ending;
     Handicap handicap;
@@ -144,7 +147,20 @@ final class Mix {
     @Override
     public String toString() {
         return "%d nodes, %s, %s, compaction %b, retention %b, transactions %b, rewinds %b, Fetch v%d, lies %s, flips %s, %s, %s, %s, %s"
-                .formatted(nodes, serverSettings(), mirrorConfigs(), compaction, retention, transactions, rewinds, fetchVersion, lies, flips,
-                        new TreeSet<>(events), faults, ending, handicap);
+                .formatted(
+                        nodes,
+                        serverSettings(),
+                        mirrorConfigs(),
+                        compaction,
+                        retention,
+                        transactions,
+                        rewinds,
+                        fetchVersion,
+                        lies,
+                        flips,
+                        new TreeSet<>(events),
+                        faults,
+                        ending,
+                        handicap);
     }
 }

@@ -1,16 +1,16 @@
 package io.kagami.sim.mirror.swarm;
 
-import java.util.function.Consumer;
-import org.apache.kafka.common.protocol.Errors;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.Map;
 import io.kagami.sim.mirror.MirrorWorld;
-import java.util.Random;
-import java.util.Set;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceBroker;
 import io.kagami.sim.source.SourceLog;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.apache.kafka.common.protocol.Errors;
 /** The source's workload and faults. */
 final class SourceEvents {
     private static final int PRODUCERS = 2;
@@ -44,7 +44,9 @@ final class SourceEvents {
         boolean compact = mix.compaction && random.nextBoolean();
         source.configs.remove(name);
         if (compact) {
-            source.configs.put(name, Map.of("cleanup.policy", "compact", "segment.ms", "2000", "min.cleanable.dirty.ratio", "0.01"));
+            source.configs.put(
+                    name,
+                    Map.of("cleanup.policy", "compact", "segment.ms", "2000", "min.cleanable.dirty.ratio", "0.01"));
         } else if (mix.retention) {
             source.configs.put(name, Map.of("retention.ms", "15000", "segment.ms", "3000"));
         }
@@ -77,7 +79,8 @@ final class SourceEvents {
             String group = anyGroup();
             source.topics.forEach((name, topic) -> {
                 for (int number = 0; number < topic.partitions.size(); number++) {
-                    source.groups.commit(group, name, number, source.log(name, number).end, source.log(name, number).epoch);
+                    source.groups.commit(
+                            group, name, number, source.log(name, number).end, source.log(name, number).epoch);
                 }
             });
         }
@@ -158,7 +161,9 @@ final class SourceEvents {
         if (topic != null && topic.partitions.size() < 3) {
             source.addPartition(name, topic);
             noteCompacted(name);
-        } else if (topic == null && (mix.fetchVersion >= FETCH_BY_ID || world.nowMs() - deletedAtMs.getOrDefault(name, -GONE_MS) >= GONE_MS)) {
+        } else if (topic == null
+                && (mix.fetchVersion >= FETCH_BY_ID
+                        || world.nowMs() - deletedAtMs.getOrDefault(name, -GONE_MS) >= GONE_MS)) {
             create(name);
         }
     }
@@ -228,13 +233,17 @@ final class SourceEvents {
         source.throttleMs = 0;
         source.refused = Errors.NONE;
         source.configsError = Errors.NONE;
-        source.topics.values().forEach(topic -> topic.partitions.forEach(log -> {
-            log.zombie = null;
-            log.hidden = 0;
-            for (int producer = 0; producer < PRODUCERS && mix.transactions && !compacted.contains(log); producer++) {
-                log.endTransaction(producer, false);
-            }
-        }));
+        source.topics
+                .values()
+                .forEach(topic -> topic.partitions.forEach(log -> {
+                    log.zombie = null;
+                    log.hidden = 0;
+                    for (int producer = 0;
+                            producer < PRODUCERS && mix.transactions && !compacted.contains(log);
+                            producer++) {
+                        log.endTransaction(producer, false);
+                    }
+                }));
         source.disconnectAll();
     }
 }

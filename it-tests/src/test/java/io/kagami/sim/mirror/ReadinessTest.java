@@ -1,0 +1,70 @@
+package io.kagami.sim.mirror;
+
+import static io.kagami.sim.mirror.MirrorWorld.simulate;
+import static io.kagami.sim.mirror.Operator.ok;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.Phase;
+import io.kagami.sim.Simulation;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Situations in which a mirror once looked ready, and was not. */
+@Simulation
+class ReadinessTest {
+    private static void mirror(MirrorWorld world, String... topics) {
+        for (String topic : topics) {
+            world.source.produce(world.source.create(topic, 1).partitions.get(0), 3);
+        }
+        world.startMirror();
+        world.awaitEqual();
+        world.run(3_000);
+    }
+
+    private static List<String> findings(MirrorWorld world, String topics) {
+        return world.operator.check(topics).findings().stream()
+                .map(finding -> finding.severity() + " " + finding.kind())
+                .toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1, true", "2, 2, true", "2, 1, false"})
+    void theCheckWarnsOfPartitionsThatCannotLoseANode(String replicas, String minIsr, boolean warns) {
+        simulate(1, 3, Map.of("default.replication.factor", replicas, "min.insync.replicas", minIsr), world -> {
+            mirror(world, "t0");
+            assertThat(findings(world, "all")).isEqualTo(warns ? List.of("WARNING REPLICAS") : List.of());
+        });
+    }
+
+    @Test
+    void theCheckWarnsOfStoppedTopicsThatItCovers() {
+        simulate(world -> {
+            mirror(world, "t0", "t1");
+            ok(world.operator.stop("t0"));
+            assertThat(findings(world, "all")).containsExactly("WARNING STOPPED");
+            assertThat(findings(world, "t1")).isEmpty();
+        });
+    }
+
+    @Test
+    void aRecoverMakesEveryNodeTrustTheSourceAgain() {
+        simulate(1, 3, Map.of(), world -> {
+            mirror(world, "t0");
+            world.source.impostor(true);
+            world.awaitPhase("t0", Phase.FAILED);
+            world.run(5_000);
+            world.source.impostor(false);
+            ok(world.operator.recover("t0"));
+            world.awaitEqual();
+            world.run(3_000);
+            assertThat(findings(world, "all")).isEmpty();
+            world.failOver("t0", 0);
+            world.source.produce(world.source.log("t0", 0), 3);
+            world.restartAll();
+            world.awaitEqual();
+        });
+    }
+}
