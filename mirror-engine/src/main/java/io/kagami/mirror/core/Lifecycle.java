@@ -129,8 +129,19 @@ public final class Lifecycle {
             return illegal(s, "aligned");
         }
         return epochTooLow
-                ? go(s, EPOCH_FENCING, null, s.retryAttempt(), null, new Effect.RaiseEpoch())
+                ? go(
+                        s,
+                        EPOCH_FENCING,
+                        onCommand(s) ? LOG_ALIGNMENT : null,
+                        s.retryAttempt(),
+                        null,
+                        new Effect.RaiseEpoch())
                 : go(s, MIRRORING, null, s.retryAttempt(), null, new Effect.Fetch());
+    }
+
+    /** Whether this epoch bump ends the alignment of a start or a recover command, which accepts a jump of the source's epoch. */
+    public static boolean acceptsEpochJump(PartitionState s) {
+        return s != null && s.phase() == EPOCH_FENCING && s.previous() == LOG_ALIGNMENT;
     }
 
     /** The source's log is another one from some point on, and the topic allows to follow it. */

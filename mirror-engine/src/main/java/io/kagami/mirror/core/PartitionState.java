@@ -6,7 +6,8 @@ package io.kagami.mirror.core;
  * @param phase actual state
  * @param stateEpoch grows by one with every accepted change; 0 before the first
  * @param previous for PAUSED and FAILED, the state before. For LOG_ALIGNMENT and a state that interrupts it, its cause: STOPPED (a start), FAILED
- *     (a recover command) or ULE_RECOVERY (a failed recovery). For MIRRORING, non-null marks a recopy that has caught up. Otherwise null
+ *     (a recover command) or ULE_RECOVERY (a failed recovery). For MIRRORING, non-null marks a recopy that has caught up. For
+ *     EPOCH_FENCING, LOG_ALIGNMENT marks the end of a start or a recover command. Otherwise null
  * @param retryAttempt attempts so far; -1 = permanent failure
  * @param errorMessage of FAILED, of a pause that interrupted it, of the LOG_ALIGNMENT that retries it, and of a stop whose stored state was lost; else null
  * @param recoveryIndex metadata index of the last recover request that the partition applied; 0 if none

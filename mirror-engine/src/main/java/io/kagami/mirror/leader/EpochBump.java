@@ -5,14 +5,17 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.Causes;
+import java.util.List;
 import java.util.Optional;
 
 /** Keeps one partition's leader epoch above the source's. Used on the mirror's loop only. */
 final class EpochBump {
     private static final long LOCAL_WAIT_MS = 200;
+    private static final long SOURCE_WAIT_MS = 1_000;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -28,17 +31,36 @@ final class EpochBump {
     /** The action of EPOCH_FENCING. It waits for the log to be online, and discards its result if another action has started. */
     void fence(Runnable raised) {
         long action = part.action();
+        String topic = part.id().topic();
+        if (!Lifecycle.acceptsEpochJump(part.state()) || source.knows(topic)) {
+            raise(action, raised);
+            return;
+        }
+        // A new leader does not know the accepted epoch. Without it, the first fetch would fail on the same jump.
+        source.metadata(List.of(topic), metadata -> raise(action, raised), failure -> mirror.executor()
+                .after(SOURCE_WAIT_MS, () -> {
+                    if (part.action() == action) {
+                        fence(raised);
+                    }
+                }));
+    }
+
+    private void raise(long action, Runnable raised) {
+        if (part.action() != action) {
+            return;
+        }
         Optional<Position> at = mirror.local().position(part.id());
         if (at.isEmpty()) {
-            mirror.executor().after(LOCAL_WAIT_MS, () -> {
-                if (part.action() == action) {
-                    fence(raised);
-                }
-            });
+            mirror.executor().after(LOCAL_WAIT_MS, () -> raise(action, raised));
             return;
         }
         int known = source.leader(part.id().topic(), part.id().partition()).epoch();
         int epoch = Math.max(Math.max(known, part.fetch().seenEpoch()), at.get().lastBatchEpoch());
+        String refusal = EpochFence.refusal(epoch);
+        if (refusal != null) {
+            part.failed(Failure.permanent(refusal));
+            return;
+        }
         mirror.onLoop(
                 mirror.local().raiseLeaderEpoch(part.id(), EpochFence.initial(epoch)),
                 done -> {
