@@ -160,8 +160,10 @@ public final class RunningMirrors implements MirrorEngine {
         if (closed) {
             return;
         }
+        if (now.bytesPerSecond() != options.bytesPerSecond()) {
+            budget.rate(now.bytesPerSecond());
+        }
         options = now;
-        budget.rate(now.bytesPerSecond());
         mirrors.values().forEach(entry -> entry.loop().post(() -> entry.mirror().configure(now)));
     }
 
