@@ -81,9 +81,15 @@ class CompactionGapTest extends PartitionScenarios {
             assertThat(gaps().get(0).firstOffset()).isEqualTo(end);
             // The high watermark of a response may not include the newest batch.
             assertThat(gaps().get(0).lastOffset() + 1).isIn(source.end, source.history.lastKey());
-            world.crash();
-            produce(5);
+            world.crash(false);
             assertGaps(1);
+            world.source.stopAll();
+            world.crash(true);
+            // A log that the power loss has emptied is copied again, and then has no deleted key.
+            boolean kept = copy().end() > 0;
+            world.source.startAll();
+            produce(5);
+            assertLedger(1, 0, kept);
         });
     }
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Phase;
 import io.kagami.sim.Simulation;
-import io.kagami.sim.net.Network;
 import java.util.List;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
@@ -59,7 +58,13 @@ class ReconfigurationTest extends PartitionScenarios {
             world.awaitEqual();
             world.run(2000);
             int connections = world.source.fetchConnections;
-            world.source.links().forEach(Network.Link::cut);
+            configure("topics.exclude", "other");
+            world.run(3000);
+            assertThat(world.source.fetchConnections)
+                    .as("filters cause no new connection")
+                    .isEqualTo(connections);
+
+            world.source.stopAll();
             configure("topics.exclude", "t1");
             world.awaitPhase("t1", Phase.PAUSED);
             assertThat(world.states("t0")).allMatch(state -> state.phase() == Phase.MIRRORING);
@@ -68,11 +73,7 @@ class ReconfigurationTest extends PartitionScenarios {
             assertThat(sourceStatus()).contains("t1 (t1)");
             assertThat(message(world.operator.resume("t1"))).contains("topics.exclude");
 
-            world.source.links().forEach(Network.Link::restore);
-            world.run(3000);
-            assertThat(world.source.fetchConnections)
-                    .as("filters cause no new connection")
-                    .isEqualTo(connections);
+            world.source.startAll();
             configure("topics.exclude", null);
             ok(world.operator.resume("t1"));
             world.awaitEqual();

@@ -4,6 +4,7 @@ import static io.kagami.sim.mirror.Operator.errorOf;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.sim.Simulation;
 import io.kagami.sim.source.Quota;
@@ -163,7 +164,8 @@ class SourceTraitsTest extends PartitionScenarios {
             world.source.refused = Errors.UNKNOWN_SERVER_ERROR;
             append(source, 1);
             world.run(90_000);
-            assertThat(status().errorMessage()).contains("UNKNOWN_SERVER_ERROR", "retried until");
+            world.awaitPhase("t0", Phase.FAILED);
+            assertThat(state().errorMessage()).contains("UNKNOWN_SERVER_ERROR", "retried until");
             world.source.refused = Errors.NONE;
             world.awaitEqual();
         });

@@ -57,7 +57,7 @@ class TopicIdentityTest extends PartitionScenarios {
     @Test
     void patternsSkipTheStoppedTopicsOfAnyMirrorAndFailIfNothingMatches() {
         simulate(() -> {
-            ok(mirrorElsewhere("promoted-1").stop("promoted-1"));
+            ok(mirrorElsewhere("promoted-1").stop("promoted-1", Permit.FORCE));
             startMirrorForCommands();
             assertThat(message(world.operator.start("promoted.*")))
                     .contains("to start a stopped topic, give its full name");
