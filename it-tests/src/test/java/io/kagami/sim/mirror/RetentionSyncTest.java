@@ -10,6 +10,7 @@ import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.sim.Simulation;
 import java.util.List;
 import java.util.Map;
@@ -147,8 +148,9 @@ class RetentionSyncTest extends PartitionScenarios {
             String text = "min.insync.replicas is 2 on the source and 1 on the destination (topic.properties.exclude)";
             assertThat(sync().notes()).containsExactly("differs: topic t0: " + text);
             assertThat(world.operator.check("t0").findings())
-                    .extracting(MirrorFinding::kind)
-                    .doesNotContain("SYNC");
+                    .filteredOn(finding -> finding.kind().equals("SYNC"))
+                    .extracting(MirrorFinding::severity)
+                    .containsExactly(Severity.WARNING);
             assertThat(stop()).containsExactly(text);
         });
     }
