@@ -6,6 +6,7 @@ import io.kagami.broker.core.shard.ShardOutcome;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.time.Clocks;
 import io.kagami.log.Appended;
+import io.kagami.log.StorageFault;
 import io.kagami.protocol.Causes;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -521,6 +522,10 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
         }
         ShardLoad load;
         try {
+            if (!partition.readable()) {
+                // A log that could not be opened has an empty view.
+                throw new StorageFault("its log is offline: " + partition.trouble(), null);
+            }
             load = begun == null ? load(shard) : begun;
             boolean more = load.step();
             settle();

@@ -7,6 +7,7 @@ import io.kagami.broker.core.mirror.StoreRow;
 import io.kagami.broker.mirror.LedShards.Shard;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.log.StorageFault;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -292,6 +293,10 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     }
 
     private static Page page(Partition partition, long fromOffset, boolean receipts) {
+        if (!partition.readable()) {
+            // A log that could not be opened has an empty view.
+            throw new StorageFault("its log is offline: " + partition.trouble(), null);
+        }
         long end = partition.highWatermark();
         long from = Math.max(fromOffset, partition.view().startOffset());
         if (from >= end) {
