@@ -1,0 +1,100 @@
+package io.kagami.mirror.sync;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.EngineOptions;
+import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalGroups.Committed;
+import io.kagami.mirror.ports.LocalGroups.Standing;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.status.StatusSnapshot;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class GroupComparisonTest {
+    private static final LocalTopic TOPIC =
+            new LocalTopic("t", new Uuid(1, 1), 1, "m", Desired.STOPPED, Uuid.ZERO_UUID, 0, Set.of());
+
+    private final Queue<Runnable> tasks = new ArrayDeque<>();
+    private Supplier<Map<String, Standing>> standings;
+
+    /** Implements one method of the interface, and keeps its default methods. */
+    private static <T> T port(Class<T> type, String name, Function<Object[], Object> body) {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(),
+                new Class<?>[] {type},
+                (proxy, method, arguments) -> method.getName().equals(name)
+                        ? body.apply(arguments)
+                        : InvocationHandler.invokeDefault(proxy, method, arguments)));
+    }
+
+    @SuppressWarnings("unchecked")
+    private ReceiptOffsets receiptOffsets() {
+        MirrorContext mirror = new MirrorContext(
+                "m",
+                MirrorConfig.parse(Map.of("bootstrap.servers", "a:1")),
+                EngineOptions.DEFAULT,
+                port(MirrorExecutor.class, "post", arguments -> tasks.add((Runnable) arguments[0])),
+                null,
+                port(LocalCluster.class, "configs", arguments -> Map.of()),
+                null,
+                null,
+                port(LocalGroups.class, "standings", arguments -> completedFuture(standings.get())),
+                port(SyncedOffsets.class, "last", arguments -> OptionalLong.empty()),
+                null);
+        PartitionLeaders leaders = port(PartitionLeaders.class, "statuses", arguments -> {
+            ((Consumer<StatusSnapshot>) arguments[1]).accept(new StatusSnapshot(Map.of()));
+            return null;
+        });
+        return new ReceiptOffsets(new GroupComparison(mirror, leaders, new SyncedGroups(mirror))::compare, tasks::add);
+    }
+
+    private List<GroupComparison.Row> read(ReceiptOffsets offsets) {
+        CompletableFuture<List<GroupComparison.Row>> rows = new CompletableFuture<>();
+        offsets.read(TOPIC, rows::complete);
+        while (!tasks.isEmpty()) {
+            tasks.remove().run();
+        }
+        assertThat(rows).isCompleted();
+        return rows.join();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aComparisonThatThrowsHoldsUpNoReceipt(boolean inALaterTask) {
+        ReceiptOffsets offsets = receiptOffsets();
+        standings = () -> {
+            if (inALaterTask) {
+                return Collections.singletonMap("billing", null);
+            }
+            throw new IllegalStateException("a bug");
+        };
+        assertThat(read(offsets)).isEmpty();
+
+        standings = () -> Map.of("billing", new Standing(Set.of(), Map.of(new At("t", 0), new Committed(5, -1, ""))));
+        assertThat(read(offsets)).extracting(GroupComparison.Row::offset).containsExactly(5L);
+    }
+}
