@@ -214,7 +214,7 @@ public final class Broker implements AutoCloseable {
         missing.set("registering with the cluster");
         member = begun(
                 "replication",
-                new ClusterMember(config, live, bound.endpoints(), cluster, network, clocks::awakeMs, fatal));
+                new ClusterMember(config, live, bound.endpoints(), cluster, network, diskWatch::awakeMs, fatal));
         begun("clean shutdown mark", this::markCleanShutdown);
         missing.set("recovering the logs in " + config.logDirs());
         DiskLoop disks = begun(
@@ -225,7 +225,7 @@ public final class Broker implements AutoCloseable {
                         config.logDirs(),
                         config.metadataDir(),
                         live::minFreeBytes,
-                        clocks::awakeMs));
+                        diskWatch::awakeMs));
         LogDirectories logs = begun(
                 "logs",
                 LogDirectories.open(

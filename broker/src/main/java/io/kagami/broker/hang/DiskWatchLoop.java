@@ -1,5 +1,6 @@
 package io.kagami.broker.hang;
 
+import io.kagami.broker.time.AwakeTime;
 import io.kagami.log.disk.DiskWatch;
 import io.kagami.protocol.platform.Platform;
 import io.micrometer.core.instrument.Gauge;
@@ -28,6 +29,7 @@ public final class DiskWatchLoop implements AutoCloseable {
     private final long fenceAfterMs;
     private final BiConsumer<String, Throwable> fatal;
     private final ScheduledExecutorService thread;
+    private final AwakeTime awake = new AwakeTime(Platform::nanoTime);
     private List<String> logged = List.of();
 
     public DiskWatchLoop(
@@ -58,6 +60,7 @@ public final class DiskWatchLoop implements AutoCloseable {
     }
 
     private void sample() {
+        awake.look();
         watch.sample();
         List<DiskHang> hangs = hangs();
         List<String> hung = hangs.stream().map(DiskHang::directory).toList();
@@ -73,6 +76,11 @@ public final class DiskWatchLoop implements AutoCloseable {
     /** From now on, the other nodes are told of this node's hangs. */
     public void reportTo(HangReports reports) {
         every(REPORT_EVERY_MS, () -> reports.send(hangs()));
+    }
+
+    /** The time in which this process has run. The clock of the clients' deadlines stands still while a read hangs on a network thread; this one does not. */
+    public long awakeMs() {
+        return TimeUnit.NANOSECONDS.toMillis(awake.getAsLong());
     }
 
     public DiskWatch watch() {
