@@ -190,10 +190,10 @@ public final class ReplicaRole {
         return guard.removalBound(node.nowMs().getAsLong());
     }
 
-    public synchronized Optional<IsrChange> isrChange(Brokers brokers, long lagMaxMs) {
+    public synchronized Optional<IsrChange> isrChange(Brokers brokers, long startOffset, long lagMaxMs) {
         return state == null
                 ? Optional.empty()
-                : state.isrChange(brokers, node.nowMs().getAsLong(), lagMaxMs);
+                : state.isrChange(brokers, startOffset, node.nowMs().getAsLong(), lagMaxMs);
     }
 
     public void onIsrChangeDecided(IsrChange change) {
@@ -221,7 +221,7 @@ public final class ReplicaRole {
         }
     }
 
-    /** Completes when the logs of all followers on active brokers start at or above the offset. */
+    /** Completes when the logs of all followers that are on active brokers or could be elected start at or above the offset. */
     public synchronized CompletionStage<Void> startReplicated(long startOffset, long timeoutMs) {
         if (tenure == Partition.NOT_LEADER) {
             return CompletableFuture.failedFuture(notLeader());

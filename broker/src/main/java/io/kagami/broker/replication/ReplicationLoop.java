@@ -319,7 +319,7 @@ public final class ReplicationLoop implements AutoCloseable {
         for (Replica replica : replicated) {
             if (changes.size() < ReplicationChange.PARTITIONS_MAX && replica.mode() != Partition.Mode.OFFLINE) {
                 replica.role()
-                        .isrChange(cluster.image().brokers(), config.replicaLagMaxMs())
+                        .isrChange(cluster.image().brokers(), replica.view().startOffset(), config.replicaLagMaxMs())
                         .ifPresent(change -> changes.put(replica, change));
             }
         }

@@ -124,17 +124,23 @@ public final class ReplicaState {
                 .toList();
     }
 
-    /** The lowest log start offset among the followers on active brokers; Long.MAX_VALUE if there are none. */
+    /** The lowest log start offset among the followers that are on active brokers or could be elected; Long.MAX_VALUE if there are none. */
     public long lowestFollowerStart(Brokers brokers) {
         return followers.entrySet().stream()
-                .filter(follower -> available(follower.getKey(), brokers))
+                .filter(follower -> available(follower.getKey(), brokers)
+                        || image.elr().contains(follower.getKey())
+                        || image.lastKnownElr().contains(follower.getKey()))
                 .mapToLong(follower -> follower.getValue().startOffset())
                 .min()
                 .orElse(Long.MAX_VALUE);
     }
 
-    /** The ISR change to propose. The same one is returned until the partition changes or {@link #onIsrChangeDecided} is called. */
-    public Optional<IsrChange> isrChange(Brokers brokers, long nowMs, long lagMaxMs) {
+    /**
+     * The ISR change to propose. The same one is returned until the partition changes or {@link #onIsrChangeDecided} is called.
+     *
+     * @param startOffset of this log; a follower that still has deleted records does not join
+     */
+    public Optional<IsrChange> isrChange(Brokers brokers, long startOffset, long nowMs, long lagMaxMs) {
         if (proposed == null && leads()) {
             Map<Integer, Long> members = new HashMap<>();
             members.put(self, brokers.epoch(self));
@@ -143,7 +149,7 @@ public final class ReplicaState {
                 // As in Kafka, a member at the log end stays however long ago it fetched: it lacks nothing.
                 if (image.isr().contains(replica)
                         ? recent || progress.endOffset() == log.endOffset()
-                        : recent && mayJoin(replica, progress, brokers)) {
+                        : recent && progress.startOffset() >= startOffset && mayJoin(replica, progress, brokers)) {
                     members.put(replica, progress.brokerEpoch());
                 }
             });

@@ -14,6 +14,8 @@ class ReplicaStateTest {
 
     private final TestCluster cluster = TestCluster.of(3).withTopic("t", 2, 1, 2, 3);
     private final ReplicaState leader = new ReplicaState(PARTITION, 1, Watermarks.ZERO, 0, 0);
+    private long startOffset;
+    private long followerStartOffset;
     private long nowMs;
 
     @BeforeEach
@@ -24,12 +26,16 @@ class ReplicaStateTest {
     private void fetch(int replica, long offset) {
         leader.onFetch(
                 new FollowerFetch(
-                        replica, cluster.epoch(replica), cluster.partition().leaderEpoch(), offset, 0),
+                        replica,
+                        cluster.epoch(replica),
+                        cluster.partition().leaderEpoch(),
+                        offset,
+                        followerStartOffset),
                 nowMs);
     }
 
     private Optional<IsrChange> isrChange() {
-        return leader.isrChange(cluster.state().brokers(), nowMs, LAG_MAX_MS);
+        return leader.isrChange(cluster.state().brokers(), startOffset, nowMs, LAG_MAX_MS);
     }
 
     @Test
@@ -109,5 +115,18 @@ class ReplicaStateTest {
         assertThat(successor.watermarksAreCurrent()).isFalse();
         successor.onFetch(new FollowerFetch(3, cluster.epoch(3), 1, 7, 0), nowMs);
         assertThat(successor.watermarksAreCurrent()).isTrue();
+    }
+
+    @Test
+    void aFollowerJoinsOnlyWhenItHasDeletedWhatTheLeaderHas() {
+        cluster.changeIsr(1, 2);
+        follow();
+        leader.appended(4, 4);
+        startOffset = 2;
+        fetch(3, 4);
+        assertThat(isrChange()).isEmpty();
+        followerStartOffset = 2;
+        fetch(3, 4);
+        assertThat(isrChange().orElseThrow().members()).containsOnlyKeys(1, 2, 3);
     }
 }

@@ -39,7 +39,8 @@ class TruncationsTest {
         for (String epoch : epochs.isEmpty() ? new String[0] : epochs.split(" ", -1)) {
             MemoryRecords batch = MemoryRecords.withRecords(
                     log.view().endOffset(), Compression.NONE, Integer.valueOf(epoch), new SimpleRecord(1, new byte[1]));
-            log.appendMirroredUpTo(Integer.MAX_VALUE, batch.buffer()).orElseThrow();
+            assertThat(log.appendMirroredUpTo(Integer.MAX_VALUE, batch.buffer()))
+                    .isPresent();
         }
         return log.view();
     }
