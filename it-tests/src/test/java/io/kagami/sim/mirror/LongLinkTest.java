@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Catch-up over a link with a limited bandwidth. Rates and sizes are written at full scale, and divided by {@link #scale}, as are the mirror's limits.
- * {@code -Dlink.scale=1} runs them as written, with the default limits.
+ * {@code -Dlink.scale=1} runs them as written, with the default limits, and needs more than 2 GB of heap.
  */
 @Simulation
 class LongLinkTest {
@@ -209,6 +209,8 @@ class LongLinkTest {
     })
     void aThrottleThatIsLoweredDuringACatchUpSlowsOnlyTheBacklog(String scope, long before, int rate, int batchBytes) {
         simulate(80, 10, () -> {
+            // One response of the default size would use up the scaled throttle for half of the measurement.
+            world.configs.put("fetch.max.bytes", scaled(1 << 20));
             world.configs.put("throttle.rate", before == 0 ? "" : scaled(before));
             append(create("t0"), (70_000_000 + 45 * rate) / batchBytes, 1, batchBytes);
             SourceLog small = create("t1");
