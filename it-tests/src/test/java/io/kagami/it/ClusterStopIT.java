@@ -30,6 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * at that of the receipt, the same node is also the mirror's coordinator.
  */
 @ExtendWith(Sources.class)
+@FullTier
 class ClusterStopIT {
     private static final List<String> QUICK = List.of("stop:aborts-written", "stop:after-reset");
     private static final int VICTIM = 3;
@@ -42,7 +43,6 @@ class ClusterStopIT {
     }
 
     @Test
-    @FullTier
     void anotherLeaderFinishesAStopFromEveryOtherFailpoint(SourceKafka source) {
         List<String> others = new ArrayList<>(StopIT.FAILPOINTS);
         others.removeAll(QUICK);

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
  * Three nodes mirror three Kafka brokers under load while nodes are killed and paused, and then fail over with one node down. Random faults:
  * {@code -Dmirror.faults=} (3). A run with more faults uses short broker sessions.
  */
+@FullTier
 class MirrorClusterIT {
     private static final int DEFAULT_FAULTS = 3;
     private static final int PARTITIONS = 3;

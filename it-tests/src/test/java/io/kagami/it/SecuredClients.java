@@ -31,7 +31,8 @@ final class SecuredClients {
     }
 
     static void write(ClientProperties client, String topic, byte[] value) {
-        try (KafkaProducer<byte[], byte[]> producer = producer(client)) {
+        KafkaProducer<byte[], byte[]> producer = producer(client);
+        try {
             boolean transactional = client.values().containsKey("transactional.id");
             if (transactional) {
                 producer.initTransactions();
@@ -41,6 +42,9 @@ final class SecuredClients {
             if (transactional) {
                 producer.commitTransaction();
             }
+        } finally {
+            // After a denied write, a graceful close would wait for the request timeout.
+            producer.close(Duration.ZERO);
         }
     }
 

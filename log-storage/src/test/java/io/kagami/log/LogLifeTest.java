@@ -32,6 +32,8 @@ import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -44,14 +46,22 @@ class LogLifeTest {
     private static final LogName NAME = new LogName("orders", 0);
     private static final Compactor.Limits LIMITS = new Compactor.Limits(1 << 14, 0.9, 4096, 1 << 20);
 
-    @Property(tries = 200, shrinking = ShrinkingMode.OFF, seed = "1")
+    @Property(tries = 40, shrinking = ShrinkingMode.OFF, seed = "1")
     void aLogThatIsKilledAtAnyTimeReadsLikeTheNaiveOne(@ForAll long drawn) throws IOException {
-        several(drawn, 200, false);
+        several(drawn, 40, false);
     }
 
-    @Property(tries = 100, shrinking = ShrinkingMode.OFF, seed = "1")
+    @Property(tries = 20, shrinking = ShrinkingMode.OFF, seed = "1")
     void aLogWhosePowerIsCutAtAnyWriteReadsLikeTheNaiveOne(@ForAll long drawn) throws IOException {
-        several(drawn, 100, true);
+        several(drawn, 20, true);
+    }
+
+    @Test
+    @Tag("full")
+    void moreKillsAndPowerCuts() throws IOException {
+        for (int seed = 1; seed <= 300; seed++) {
+            live(seed, seed % 3 == 0);
+        }
     }
 
     /** Seeds that found a fault once. */
