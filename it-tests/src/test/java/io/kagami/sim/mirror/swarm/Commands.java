@@ -132,7 +132,7 @@ final class Commands {
         };
     }
 
-    /** A change of this config restarts the mirror, in half of the cases while states are being written. */
+    /** A change of this config replaces the mirror's connections, in half of the cases while states are being written. */
     void alterMirror() {
         if (random.nextBoolean()) {
             pauseOrResume(random.nextBoolean());
