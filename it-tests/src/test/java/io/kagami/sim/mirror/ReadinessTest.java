@@ -5,6 +5,7 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.MirrorMessages;
 import io.kagami.sim.Simulation;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +47,21 @@ class ReadinessTest {
             ok(world.operator.stop("t0"));
             assertThat(findings(world, "all")).containsExactly("WARNING STOPPED");
             assertThat(findings(world, "t1")).isEmpty();
+        });
+    }
+
+    @Test
+    void theAgeOfAMeasurementDoesNotDependOnTheLeadersClock() {
+        simulate(1, 3, Map.of(), world -> {
+            world.world.nodes().forEach(node -> node.machine().setClock(node.id() * 100_000L));
+            mirror(world, "t0", "t1", "t2");
+            world.source.intercept = (request, response) -> null;
+            world.run(2_000);
+            assertThat(world.operator.describe().topics())
+                    .flatMap(MirrorMessages.MirrorTopicDescription::partitions)
+                    .hasSize(3)
+                    .allSatisfy(
+                            partition -> assertThat(partition.measuredAgoMs()).isBetween(1_500L, 10_000L));
         });
     }
 

@@ -113,6 +113,11 @@ final class LocalPeer implements MirrorPeer {
     }
 
     @Override
+    public CompletionStage<Long> clockMs() {
+        return serve(response -> response.complete(mirror.executor().nowMs()));
+    }
+
+    @Override
     public CompletionStage<Void> recheckSource() {
         return serve(response -> leader.recheckSource(() -> response.complete(null)));
     }

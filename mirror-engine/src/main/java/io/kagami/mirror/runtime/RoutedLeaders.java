@@ -137,8 +137,23 @@ final class RoutedLeaders implements PartitionLeaders {
                 partitionsOf(topics),
                 alsoNodes,
                 STATUS_TIMEOUT_MS,
-                (peer, led) -> peer.statuses(topicsOf(led)),
+                (peer, led) -> clockAheadMs(peer)
+                        .thenCombine(peer.statuses(topicsOf(led)), (aheadMs, statuses) -> statuses.earlierBy(aheadMs)),
                 responses -> then.accept(merge(responses)));
+    }
+
+    /**
+     * How far the peer's wall clock is ahead of this node's, rounded up, so that no measurement looks younger than it is. It is 0 if the round trip
+     * explains the difference, or if the peer runs a release without this call. The request for the statuses reports any other failure.
+     */
+    private CompletionStage<Long> clockAheadMs(MirrorPeer peer) {
+        long sentAtMs = mirror.executor().nowMs();
+        return peer.clockMs()
+                .handle((peerMs, failure) -> failure != null
+                                || (peerMs >= sentAtMs
+                                        && peerMs <= mirror.executor().nowMs())
+                        ? 0
+                        : peerMs - sentAtMs);
     }
 
     private StatusSnapshot merge(List<Response<StatusSnapshot>> responses) {

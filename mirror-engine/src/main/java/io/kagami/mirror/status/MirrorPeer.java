@@ -42,6 +42,9 @@ public interface MirrorPeer {
 
     CompletionStage<StatusSnapshot> statuses(List<String> topics);
 
+    /** The node's wall clock, by which the times in its {@link #statuses} were taken. */
+    CompletionStage<Long> clockMs();
+
     CompletionStage<Void> applyDesiredStates();
 
     CompletionStage<Void> recheckSource();

@@ -57,6 +57,37 @@ public record PartitionStatus(
                 List.of(reason));
     }
 
+    PartitionStatus earlierBy(long ms) {
+        FetchStatus converted = new FetchStatus(
+                fetch.sourceStart(),
+                new SourceEnd(
+                        fetch.sourceEnd().offset(), earlier(fetch.sourceEnd().measuredAtMs(), ms)),
+                fetch.mirroredEnd(),
+                fetch.lag(),
+                earlier(fetch.caughtUpAtMs(), ms),
+                fetch.mirroredBytes(),
+                fetch.responded(),
+                earlier(fetch.servedAtMs(), ms),
+                fetch.slowedBy());
+        return new PartitionStatus(
+                id,
+                state,
+                reportedState,
+                action,
+                applied,
+                writable,
+                log,
+                openTransaction,
+                converted,
+                stall,
+                note,
+                details);
+    }
+
+    private static long earlier(long atMs, long ms) {
+        return atMs < 0 ? atMs : atMs - ms;
+    }
+
     public boolean isUnknown() {
         return action < 0;
     }

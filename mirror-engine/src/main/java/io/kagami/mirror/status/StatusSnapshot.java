@@ -31,6 +31,17 @@ public record StatusSnapshot(Map<String, List<PartitionStatus>> byTopic, List<St
         return byTopic.values().stream().flatMap(List::stream);
     }
 
+    /** Converts the times from a clock that is ahead by so much, or behind if it is negative. */
+    public StatusSnapshot earlierBy(long ms) {
+        if (ms == 0) {
+            return this;
+        }
+        Map<String, List<PartitionStatus>> converted = new TreeMap<>();
+        byTopic.forEach((topic, statuses) -> converted.put(
+                topic, statuses.stream().map(status -> status.earlierBy(ms)).toList()));
+        return new StatusSnapshot(converted, notes);
+    }
+
     /** Builds an index for lookups by partition. */
     public Map<At, PartitionStatus> byPartition() {
         return all().collect(Collectors.toMap(PartitionStatus::at, Function.identity()));
