@@ -161,7 +161,9 @@ public final class Auditor {
                 ReplicaLog log = logs.computeIfAbsent(
                         List.of(node.id(), topic.id(), topic.incarnation(), number), key -> new ReplicaLog());
                 ReplicaLog.Change change = log.follow(replica.view(), compacted);
-                boolean leads = table.get(topic.name(), number).isPresent() && isNewest(topic, number);
+                boolean leads = table.get(topic.name(), number).isPresent()
+                        && topic.partition(number).leader() == node.id()
+                        && isNewest(topic, number);
                 if (!log.shows(replica.view())) {
                     continue;
                 }

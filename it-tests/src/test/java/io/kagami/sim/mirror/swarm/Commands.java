@@ -138,8 +138,8 @@ final class Commands {
             pauseOrResume(random.nextBoolean());
             world.run(random.nextInt(20));
         }
-        String clientId = "mirror-" + world.nowMs();
-        inBackground(() -> noted(operator.alter("client.id", clientId)));
+        String timeoutMs = Integer.toString(30_000 + random.nextInt(1_000));
+        inBackground(() -> noted(operator.alter("request.timeout.ms", timeoutMs)));
     }
 
     void toggleTruncation() {

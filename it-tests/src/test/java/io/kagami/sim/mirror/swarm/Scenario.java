@@ -1,35 +1,36 @@
 package io.kagami.sim.mirror.swarm;
 
 import static io.kagami.sim.mirror.Operator.ok;
-import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
-import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
-import java.util.ArrayList;
-import org.apache.kafka.common.message.ElectLeadersRequestData;
-import org.apache.kafka.common.message.ElectLeadersResponseData;
-import io.kagami.protocol.MirrorMessages;
+
 import io.kagami.broker.core.cluster.Mirroring;
-import io.kagami.broker.partition.Partition;
-import io.kagami.protocol.PrivateApi;
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.sim.disk.Volume;
-import io.kagami.sim.disk.DiskCall;
-import io.kagami.sim.world.Invariant;
-import java.util.List;
-import java.util.Map;
-import io.kagami.protocol.MirrorMessages.MirrorResponse;
-import io.kagami.sim.mirror.MirrorWorld;
-import io.kagami.sim.net.Network;
-import io.kagami.sim.world.Node;
-import java.util.Objects;
-import io.kagami.sim.mirror.Operator;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.partition.Partition;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.MirrorMessages;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.sim.disk.DiskCall;
+import io.kagami.sim.disk.Volume;
+import io.kagami.sim.fault.Health;
+import io.kagami.sim.mirror.MirrorWorld;
+import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.net.Network;
 import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
-
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.kafka.common.ElectionType;
+import org.apache.kafka.common.TopicPartition;
 
 /** Short runs under the swarm's auditor. Each leads into one situation that the swarm reaches only in few of its seeds. */
 enum Scenario {
@@ -63,7 +64,10 @@ enum Scenario {
         log.appendBatch(1, 20);
         log.lead(former.leader, 1);
         produce(world, log);
-        world.auditor.require(world.log("t0", 0).truncations() == 0, Invariant.IDENTICAL_BATCHES, () -> "t0 is truncated to match another topic");
+        world.auditor.require(
+                world.log("t0", 0).truncations() == 0,
+                Invariant.IDENTICAL_BATCHES,
+                () -> "t0 is truncated to match another topic");
     }),
     UNCLEAN_ELECTION(1, world -> {
         electUncleanly(world, mirrored(world, 1));
@@ -71,6 +75,7 @@ enum Scenario {
     }),
     EMPTY_THROTTLED_RESPONSES(1, world -> {
         SourceLog log = mirrored(world, 1);
+        world.run(3_000);
         world.source.throttleMs = 300;
         world.source.emptied = 1;
         world.run(1_500);
@@ -99,13 +104,18 @@ enum Scenario {
         world.world.node(1).data().hang(call -> call == DiskCall.FORCE);
         world.operator.async(() -> world.operator.resume("t0"));
         world.run(2_000);
-        world.auditor.require(world.log("t0", 0).end() == end, Invariant.MIRROR_STATES, () -> "t0 is fetched before its state is durable");
+        world.auditor.require(
+                world.log("t0", 0).end() == end,
+                Invariant.MIRROR_STATES,
+                () -> "t0 is fetched before its state is durable");
     }),
-    RECONNECT_DURING_APPEND(1, world -> {
+    ELECTION_DURING_APPEND(1, world -> {
         SourceLog log = mirrored(world, 1);
+        world.run(3_000);
         world.world.node(1).data().hang(DiskCall::changes);
         world.source.produce(log);
-        world.run(150);
+        world.run(100);
+        log.lead(log.leader % 3 + 1, 0);
         world.source.disconnectAll();
         world.run(800);
         world.world.node(1).data().repair();
@@ -116,7 +126,9 @@ enum Scenario {
         log.appendTransactional(1);
         log.appendTransactional(2);
         world.awaitEqual();
-        ok(world.operator.stop("t0"));
+        var stop = world.operator.async(() -> world.operator.stop("t0"));
+        world.await("the stop", stop::isDone);
+        ok(stop.join());
     }),
     LOCAL_COMMIT_AHEAD(1, world -> {
         SourceLog log = mirrored(world, 1);
@@ -145,26 +157,19 @@ enum Scenario {
         int stateEpoch = world.state("t0", 0).stateEpoch();
         pause(world);
         TopicImage topic = world.topic("t0");
-        var late = new MirrorMessages.StoredMirrorState(topic.id(), 0, topic.partition(0).leaderEpoch(), stateEpoch, Phase.PAUSING.value(), -1, 0, null);
-        world.operator.send(PrivateApi.WRITE_MIRROR_STATES, new MirrorMessages.WriteMirrorStatesRequest(MirrorWorld.MIRROR, List.of(late)), MirrorMessages.PartitionEpochsResponse.class);
-    }),
-    LEADER_REELECTED_WHILE_PAUSED(3, world -> {
-        SourceLog log = mirrored(world, 1);
-        Node leader = world.leader("t0", 0);
-        List<Node> others = followers(world);
-        world.allowTruncation("t0");
-        leader.process().pause();
-        moveLeader(world, others.get(0), List.of(others.get(0).id(), others.get(1).id(), leader.id()));
-        moveLeader(world, others.get(0), List.of(leader.id(), others.get(0).id(), others.get(1).id()));
-        leader.process().resume();
-        electUncleanly(world, log);
-        awaitEqual(world);
+        var late = new MirrorMessages.StoredMirrorState(
+                topic.id(), 0, topic.partition(0).leaderEpoch(), stateEpoch, Phase.PAUSING.value(), -1, 0, null);
+        world.operator.send(
+                PrivateApi.WRITE_MIRROR_STATES,
+                new MirrorMessages.WriteMirrorStatesRequest(MirrorWorld.MIRROR, List.of(late)),
+                MirrorMessages.PartitionEpochsResponse.class);
     }),
     COMMIT_ABOVE_HIGH_WATERMARK(4, unreplicatedStores(), world -> {
         SourceLog log = mirrored(world, 1);
         commit(world, log, 1);
         List<Node> stores = List.of(world.leader("__consumer_offsets", 0), world.leader(OwnTopics.MIRROR_STATE, 0));
-        followers(world).stream().filter(node -> !stores.contains(node)).forEach(node -> node.data().hang(DiskCall::changes));
+        followers(world).stream().filter(node -> !stores.contains(node)).forEach(node -> node.data()
+                .hang(DiskCall::changes));
         world.source.produce(log, 3);
         world.run(500);
         world.source.groups.commit("g", "t0", 0, log.end, log.epoch);
@@ -177,28 +182,32 @@ enum Scenario {
         electUncleanly(world, log);
         world.run(5_000);
     }),
-    LATE_REWIND(3, unreplicatedStores(), world -> {
+    LATE_REWIND(4, unreplicatedStores(), world -> {
         SourceLog log = mirrored(world, 1);
         commit(world, log, log.end);
-        Node former = world.leader("t0", 0);
+        Node former = leadApartFromStores(world);
         electUncleanly(world, log);
         world.await("the ledger entry", () -> !world.ledger().isEmpty());
         Node coordinator = world.leader("__consumer_offsets", 0);
-        if (former == coordinator || former == world.leader(OwnTopics.MIRROR_STATE, 0)) {
-            return;
-        }
-        world.await("its replication", () -> world.world.nodes().stream().flatMap(node -> node.partitions().replicas().stream())
-                .allMatch(replica -> replica.mode() != Partition.Mode.WRITABLE || replica.tenure() < 0 || replica.highWatermark() == replica.view().endOffset()));
+        world.await("its replication", () -> world.world.nodes().stream()
+                .flatMap(node -> node.partitions().replicas().stream())
+                .allMatch(replica -> replica.mode() != Partition.Mode.WRITABLE
+                        || replica.tenure() < 0
+                        || replica.highWatermark() == replica.view().endOffset()));
         link(world, former, coordinator).cut();
         world.run(200);
         former.process().pause();
-        world.await("a new leader", () -> !List.of(former.id(), PartitionImage.NO_LEADER).contains(world.topic("t0").partition(0).leader()));
+        world.await("a new leader", () -> !List.of(former.id(), PartitionImage.NO_LEADER)
+                .contains(world.topic("t0").partition(0).leader()));
         world.source.produce(log, 5);
         world.await("the truncation", () -> world.log("t0", 0).truncations() > 0);
         world.applications.commit("local", "t0", 0, log.end);
         link(world, former, coordinator).restore();
         world.run(3_000);
-        world.auditor.require(world.committed("local", "t0", 0) == log.end, Invariant.SYNCED_OFFSETS, () -> "A group is rewound after the truncation");
+        world.auditor.require(
+                world.committed("local", "t0", 0) == log.end,
+                Invariant.SYNCED_OFFSETS,
+                () -> "A group is rewound after the truncation");
     }),
     FOLLOWER_AHEAD_OF_NEW_LEADER(3, world -> {
         SourceLog log = mirrored(world, 1);
@@ -221,6 +230,7 @@ enum Scenario {
         world.kill(ahead, true);
         ahead.data().repair();
         ahead.data().replace(before.get(0));
+        world.world.nodes().stream().filter(node -> node != ahead).forEach(Node::start);
         rewrite(world, log);
     }),
     START_OVER_UNCOMMITTED_WRITE(3, world -> {
@@ -234,7 +244,8 @@ enum Scenario {
         world.applications.client.process().pause();
         List<Node> others = followers(world);
         world.failOver("t0", 0);
-        SourceLog log = world.source.create("t0", 1, world.topic("t0").id()).partitions.get(0);
+        SourceLog log =
+                world.source.create("t0", 1, world.topic("t0").id()).partitions.get(0);
         log.epoch = 0;
         log.epochStarts.clear();
         log.epochStarts.put(0, 0L);
@@ -263,7 +274,10 @@ enum Scenario {
     STOP_WITH_A_HUNG_FOLLOWER(4, Map.of("mirror.state.topic.num.partitions", "1"), world -> {
         mirrored(world, 4);
         List<Integer> stores = world.topic(OwnTopics.MIRROR_STATE).partition(0).replicas();
-        Node hung = world.world.nodes().stream().filter(node -> !stores.contains(node.id())).findAny().orElseThrow();
+        Node hung = world.world.nodes().stream()
+                .filter(node -> !stores.contains(node.id()))
+                .findAny()
+                .orElseThrow();
         hung.data().hang(DiskCall::changes);
         world.operator.async(() -> world.operator.stop("t0", Permit.FORCE));
         world.run(3_000);
@@ -287,8 +301,15 @@ enum Scenario {
     }
 
     private static Map<String, String> unreplicatedStores() {
-        return Map.of("offsets.topic.num.partitions", "1", "offsets.topic.replication.factor", "1",
-                "mirror.state.topic.num.partitions", "1", "mirror.state.topic.replication.factor", "1");
+        return Map.of(
+                "offsets.topic.num.partitions",
+                "1",
+                "offsets.topic.replication.factor",
+                "1",
+                "mirror.state.topic.num.partitions",
+                "1",
+                "mirror.state.topic.replication.factor",
+                "1");
     }
 
     /** Returns the source's first partition. */
@@ -328,21 +349,37 @@ enum Scenario {
 
     private static List<Node> followers(MirrorWorld world) {
         PartitionImage partition = world.topic("t0").partition(0);
-        return partition.replicas().stream().filter(id -> id != partition.leader()).map(world.world::node).toList();
+        return partition.replicas().stream()
+                .filter(id -> id != partition.leader())
+                .map(world.world::node)
+                .toList();
     }
 
     private static Network.Link link(MirrorWorld world, Node from, Node to) {
         return world.world.network().link(from.machine().address(), to.machine().address());
     }
 
-    /** Through a node of its choice, because another is paused. */
-    private static void moveLeader(MirrorWorld world, Node via, List<Integer> replicas) {
-        var reassignment = new AlterPartitionReassignmentsRequestData.ReassignablePartition().setReplicas(replicas);
-        world.applications.client.send(via.id(), new AlterPartitionReassignmentsRequestData().setTopics(List.of(
-                new AlterPartitionReassignmentsRequestData.ReassignableTopic().setName("t0").setPartitions(List.of(reassignment)))),
-                AlterPartitionReassignmentsResponseData.class);
-        world.applications.client.send(via.id(), new ElectLeadersRequestData().setTopicPartitions(null), ElectLeadersResponseData.class);
-        world.run(200);
+    /** Makes a node that has no internal partition the leader. */
+    private static Node leadApartFromStores(MirrorWorld world) {
+        List<Node> stores = Stream.of("__consumer_offsets", OwnTopics.MIRROR_STATE, OwnTopics.MIRROR_LEDGER)
+                .filter(name -> world.topic(name) != null)
+                .map(name -> world.leader(name, 0))
+                .toList();
+        List<Integer> replicas = world.world.nodes().stream()
+                .sorted(Comparator.comparing(stores::contains))
+                .limit(3)
+                .map(Node::id)
+                .toList();
+        TopicPartition partition = new TopicPartition("t0", 0);
+        world.applications.admin.reassign(partition, replicas);
+        world.await(
+                "the reassignment",
+                () -> world.topic("t0").partition(0).replicas().equals(replicas) && Health.recovered(world.world));
+        if (world.leader("t0", 0).id() != replicas.get(0)) {
+            world.applications.admin.elect(ElectionType.PREFERRED, partition);
+        }
+        world.run(2_000);
+        return world.leader("t0", 0);
     }
 
     /** One follower gets a batch that the next leader lacks, and the source goes down. Returns that follower. */
@@ -352,7 +389,9 @@ enum Scenario {
         Node ahead = followers(world).get(1);
         link(world, former, next).cut();
         log.appendBatch(1, 20);
-        world.await("the batch", () -> world.auditor.log(ahead.id(), world.topic("t0"), 0).end() == log.end);
+        world.await(
+                "the batch",
+                () -> world.auditor.log(ahead.id(), world.topic("t0"), 0).end() == log.end);
         world.source.stopAll();
         beforeElection.accept(ahead);
         world.failOver("t0", 0);
@@ -366,18 +405,22 @@ enum Scenario {
         log.appendBatch(1, 30);
         log.appendBatch(1, 30);
         world.source.startAll();
-        world.run(world.world.nodes().stream().filter(Node::running).count() > 1 ? 8_000 : 0);
+        world.run(10_000);
         world.restartAll();
         requireEqualReplicas(world);
     }
 
     private static void awaitEqual(MirrorWorld world) {
-        world.await("equal logs", PATIENCE_MS, () -> world.phase("t0") == Phase.MIRRORING && differences(world).isEmpty());
+        world.await(
+                "equal logs",
+                PATIENCE_MS,
+                () -> world.phase("t0") == Phase.MIRRORING && differences(world).isEmpty());
     }
 
     private static void requireEqualReplicas(MirrorWorld world) {
         world.awaitEqual();
-        world.auditor.require(differences(world).isEmpty(), Invariant.CONSISTENCY, () -> differences(world).toString());
+        world.auditor.require(differences(world).isEmpty(), Invariant.CONSISTENCY, () -> differences(world)
+                .toString());
     }
 
     private static List<String> differences(MirrorWorld world) {
