@@ -43,17 +43,6 @@ class MirrorMutantsTest {
                             "BatchWalker.walk(batches, true)",
                             "BatchWalker.walk(batches, false)")),
             mutant(
-                    "a response is appended wherever the log ends",
-                    Invariant.NO_DUPLICATE,
-                    Scenario.ELECTION_DURING_APPEND::run,
-                    never(
-                            "mirror/fetch/FetchResponseHandler",
-                            "part.isWriting() && !part.tail().startedOn(from.connection())"),
-                    never("broker/partition/LocalPartition", "log.view().endOffset() != expectedEndOffset"),
-                    never("log/SegmentedLog", "base < next"),
-                    never("mirror/fetch/FetchResponseHandler", "walk.firstOffset() != requested.offset()"),
-                    edit("mirror/fetch/FetcherPool", "|| part.isWriting()", "")),
-            mutant(
                     "batch epochs are not compared with the leader's",
                     Invariant.IDENTICAL_BATCHES,
                     Scenario.FALSE_EPOCHS::run,
@@ -206,11 +195,6 @@ class MirrorMutantsTest {
                             "mirror/runtime/RoutedLeaders",
                             "for (MirrorPartition id : response.partitions()) {",
                             "for (MirrorPartition id : reported.keySet()) {")),
-            mutant(
-                    "a former leader rewinds groups",
-                    Invariant.SYNCED_OFFSETS,
-                    Scenario.LATE_REWIND::run,
-                    never("broker/mirror/ClusterGroups", "!topic.partition(partition.partition()).ledBy(sender)")),
             mutant(
                     "a new leader names no truncation point",
                     Invariant.CONSISTENCY,

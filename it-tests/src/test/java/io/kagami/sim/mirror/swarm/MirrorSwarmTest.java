@@ -8,6 +8,6 @@ import org.junit.jupiter.api.Test;
 class MirrorSwarmTest {
     @Test
     void aMirrorKeepsItsPromises() {
-        Seeds.forEach(8, seed -> MirrorSwarm.run(seed, mix -> {}));
+        Seeds.forEach(10, seed -> MirrorSwarm.run(seed, mix -> {}));
     }
 }

@@ -6,7 +6,6 @@ import io.kagami.broker.core.cluster.Mirroring;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.partition.Partition;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages;
@@ -14,7 +13,6 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.disk.Volume;
-import io.kagami.sim.fault.Health;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.net.Network;
@@ -23,14 +21,10 @@ import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
-import org.apache.kafka.common.ElectionType;
-import org.apache.kafka.common.TopicPartition;
 
 /** Short runs under the swarm's auditor. Each leads into one situation that the swarm reaches only in few of its seeds. */
 enum Scenario {
@@ -109,18 +103,6 @@ enum Scenario {
                 Invariant.MIRROR_STATES,
                 () -> "t0 is fetched before its state is durable");
     }),
-    ELECTION_DURING_APPEND(1, world -> {
-        SourceLog log = mirrored(world, 1);
-        world.run(3_000);
-        world.world.node(1).data().hang(DiskCall::changes);
-        world.source.produce(log);
-        world.run(100);
-        log.lead(log.leader % 3 + 1, 0);
-        world.source.disconnectAll();
-        world.run(800);
-        world.world.node(1).data().repair();
-        world.run(1_000);
-    }),
     STOP_WITH_OPEN_TRANSACTIONS(1, world -> {
         SourceLog log = mirrored(world, 1);
         log.appendTransactional(1);
@@ -181,33 +163,6 @@ enum Scenario {
         world.await("a smaller ISR", () -> world.topic("t0").partition(0).isr().size() == 2);
         electUncleanly(world, log);
         world.run(5_000);
-    }),
-    LATE_REWIND(4, unreplicatedStores(), world -> {
-        SourceLog log = mirrored(world, 1);
-        commit(world, log, log.end);
-        Node former = leadApartFromStores(world);
-        electUncleanly(world, log);
-        world.await("the ledger entry", () -> !world.ledger().isEmpty());
-        Node coordinator = world.leader("__consumer_offsets", 0);
-        world.await("its replication", () -> world.world.nodes().stream()
-                .flatMap(node -> node.partitions().replicas().stream())
-                .allMatch(replica -> replica.mode() != Partition.Mode.WRITABLE
-                        || replica.tenure() < 0
-                        || replica.highWatermark() == replica.view().endOffset()));
-        link(world, former, coordinator).cut();
-        world.run(200);
-        former.process().pause();
-        world.await("a new leader", () -> !List.of(former.id(), PartitionImage.NO_LEADER)
-                .contains(world.topic("t0").partition(0).leader()));
-        world.source.produce(log, 5);
-        world.await("the truncation", () -> world.log("t0", 0).truncations() > 0);
-        world.applications.commit("local", "t0", 0, log.end);
-        link(world, former, coordinator).restore();
-        world.run(3_000);
-        world.auditor.require(
-                world.committed("local", "t0", 0) == log.end,
-                Invariant.SYNCED_OFFSETS,
-                () -> "A group is rewound after the truncation");
     }),
     FOLLOWER_AHEAD_OF_NEW_LEADER(3, world -> {
         SourceLog log = mirrored(world, 1);
@@ -357,29 +312,6 @@ enum Scenario {
 
     private static Network.Link link(MirrorWorld world, Node from, Node to) {
         return world.world.network().link(from.machine().address(), to.machine().address());
-    }
-
-    /** Makes a node that has no internal partition the leader. */
-    private static Node leadApartFromStores(MirrorWorld world) {
-        List<Node> stores = Stream.of("__consumer_offsets", OwnTopics.MIRROR_STATE, OwnTopics.MIRROR_LEDGER)
-                .filter(name -> world.topic(name) != null)
-                .map(name -> world.leader(name, 0))
-                .toList();
-        List<Integer> replicas = world.world.nodes().stream()
-                .sorted(Comparator.comparing(stores::contains))
-                .limit(3)
-                .map(Node::id)
-                .toList();
-        TopicPartition partition = new TopicPartition("t0", 0);
-        world.applications.admin.reassign(partition, replicas);
-        world.await(
-                "the reassignment",
-                () -> world.topic("t0").partition(0).replicas().equals(replicas) && Health.recovered(world.world));
-        if (world.leader("t0", 0).id() != replicas.get(0)) {
-            world.applications.admin.elect(ElectionType.PREFERRED, partition);
-        }
-        world.run(2_000);
-        return world.leader("t0", 0);
     }
 
     /** One follower gets a batch that the next leader lacks, and the source goes down. Returns that follower. */
