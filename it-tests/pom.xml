@@ -114,9 +114,9 @@
             <configuration>
               <groups>simulation</groups>
               <excludedGroups>${test.excluded.tags}</excludedGroups>
-              <!-- hashCode=2 makes identity hashes constant, so that a seed replays in every JVM. Mutants redefine classes that have lambdas. -->
+              <!-- hashCode=2 makes identity hashes constant, so that a seed replays in every JVM. -->
               <argLine>${coverage.jvm} -javaagent:${project.build.directory}/${project.build.finalName}-agent.jar
-                -XX:+UnlockExperimentalVMOptions -XX:hashCode=2 -XX:+AllowRedefinitionToAddDeleteMethods
+                -XX:+UnlockExperimentalVMOptions -XX:hashCode=2
                 -XX:+UseSerialGC -Xmx2g -Xmn256m ${test.jvm} -Dio.netty.leakDetection.level=disabled -Djqwik.database=</argLine>
             </configuration>
           </execution>

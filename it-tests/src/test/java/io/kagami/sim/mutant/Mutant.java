@@ -16,7 +16,7 @@ import java.util.function.LongConsumer;
 
 /**
  * A bug that is edited into the product's sources, so the product has no switch for it. The edited classes replace the loaded ones while the
- * simulation looks for the bug. An edit may change method bodies only.
+ * simulation looks for the bug. An edit may change method bodies only, and must keep each lambda and what it captures.
  *
  * @param expected the invariants of which one must break
  * @param simulation runs one seed

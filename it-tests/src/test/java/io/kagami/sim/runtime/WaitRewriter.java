@@ -13,7 +13,6 @@ final class WaitRewriter extends ClassVisitor implements Opcodes {
     private static final String OBJECT = "Ljava/lang/Object;";
 
     private String owner;
-    private boolean isInterface;
 
     WaitRewriter(ClassVisitor next) {
         super(ASM9, next);
@@ -22,16 +21,13 @@ final class WaitRewriter extends ClassVisitor implements Opcodes {
     @Override
     public void visit(int version, int access, String name, String signature, String parent, String[] interfaces) {
         owner = name;
-        isInterface = (access & ACC_INTERFACE) != 0;
         super.visit(version, access, name, signature, parent, interfaces);
     }
 
     @Override
     public MethodVisitor visitMethod(int access, String name, String type, String signature, String[] thrown) {
-        // A mutant can add or remove the method of a lambda only if that is final.
-        int fixed = name.startsWith("lambda$") && (access & ACC_STATIC) == 0 && !isInterface ? ACC_FINAL : 0;
         MethodVisitor calls =
-                new Calls(super.visitMethod((access & ~ACC_SYNCHRONIZED) | fixed, name, type, signature, thrown));
+                new Calls(super.visitMethod(access & ~ACC_SYNCHRONIZED, name, type, signature, thrown));
         return (access & ACC_SYNCHRONIZED) == 0 ? calls : new SynchronizedMethod(calls, (access & ACC_STATIC) != 0);
     }
 
