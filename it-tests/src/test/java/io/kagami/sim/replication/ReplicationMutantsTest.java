@@ -79,7 +79,10 @@ class ReplicationMutantsTest {
                             """),
                     // The two later guards against the same loss.
                     edit(AUDIT, DOUBTFUL, "found.isPresent() && " + DOUBTFUL),
-                    edit("broker/core/cluster/LogComparison", "(predecessor.test(id) || returned.test(id))", "false")),
+                    edit(
+                            "broker/core/cluster/LogComparison",
+                            "(predecessor.test(id) || returned.test(id))",
+                            "(false && (predecessor.test(id) || returned.test(id)))")),
             mutant(
                     "a follower fetches past removed tombstones and markers",
                     Set.of(Invariant.ISOLATION, Invariant.DELETION, Invariant.DURABILITY, Invariant.CONSISTENCY),
