@@ -12,6 +12,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Situations in which a mirror once looked ready, and was not. */
 @Simulation
@@ -63,6 +64,28 @@ class ReadinessTest {
                     .allSatisfy(
                             partition -> assertThat(partition.measuredAgoMs()).isBetween(1_500L, 10_000L));
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {-3_600_000, 3_600_000})
+    void theAgeOfAMeasurementSurvivesAJumpOfTheClock(long jumpMs) {
+        simulate(world -> {
+            mirror(world, "t0");
+            world.world.node(1).machine().setClock(jumpMs);
+            world.run(2_000);
+            assertThat(described(world).lag()).isZero();
+            world.source.intercept = (request, response) -> null;
+            world.run(2_000);
+            assertThat(described(world).measuredAgoMs()).isBetween(1_500L, 4_000L);
+            world.world.node(1).machine().setClock(2 * jumpMs);
+            assertThat(described(world).measuredAgoMs()).isBetween(1_500L, 4_000L);
+            world.run(6_000);
+            assertThat(described(world).lag()).isEqualTo(-1);
+        });
+    }
+
+    private static MirrorMessages.MirrorPartitionDescription described(MirrorWorld world) {
+        return world.operator.describe().topics().get(0).partitions().get(0);
     }
 
     @Test

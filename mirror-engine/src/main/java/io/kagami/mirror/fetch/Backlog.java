@@ -100,7 +100,7 @@ final class Backlog {
      * @param led whether the partition was first in its request
      */
     boolean onResponse(
-            Requested requested, PartitionData data, ResponseBuffer buffer, boolean led, long requestedAtMs) {
+            Requested requested, PartitionData data, ResponseBuffer buffer, boolean led, Moment requestedAt) {
         if (data == null
                 || data.errorCode() != 0
                 || data.divergingEpoch().endOffset() >= 0
@@ -117,7 +117,7 @@ final class Backlog {
         if (walk.fault() != null || walk.nextOffset() <= requested.range().offset()) {
             return false;
         }
-        part.onRangeOffsets(position.leaderEpoch(), data.logStartOffset(), data.highWatermark(), requestedAtMs);
+        part.onRangeOffsets(position.leaderEpoch(), data.logStartOffset(), data.highWatermark(), requestedAt);
         BatchSpan span = BatchSpan.of(requested.range().offset(), batches, walk);
         buffer.retain();
         plan.received(requested.range(), span, LogDensity.of(walk), new Received(span, batches, walk, buffer));

@@ -236,7 +236,7 @@ final class CatchUp {
                 size,
                 window.onRequest(mirror.executor().elapsedMs()),
                 throttle.rates(),
-                mirror.executor().nowMs());
+                Moment.now(mirror.executor()));
         mirror.onLoop(
                 exchange.connection().send(request, version),
                 reply -> onResponse(exchange, reply),
@@ -256,7 +256,7 @@ final class CatchUp {
             int granted,
             LinkWindow.Ticket ticket,
             FetchThrottle.Rates rates,
-            long requestedAtMs) {}
+            Moment requestedAt) {}
 
     /** Takes one range from each partition in turn, while they fit into one response. */
     private Map<Backlog, Range> nextRanges(Sizes sizes, boolean onlyUnblocking) {
@@ -332,7 +332,7 @@ final class CatchUp {
                                     partitionData(partitions, part.sourceKey()),
                                     buffer,
                                     i == 0,
-                                    exchange.requestedAtMs()))
+                                    exchange.requestedAt()))
                     && backlog.drain(owner);
             rememberDensity(part);
             if (!usable) {

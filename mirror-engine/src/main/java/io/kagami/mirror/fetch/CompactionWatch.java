@@ -105,7 +105,7 @@ final class CompactionWatch {
             store(Map.of(part, part.compaction().complete));
             return false;
         }
-        Completeness since = part.compaction().complete.at(part.caughtUpAtMs());
+        Completeness since = part.compaction().complete.at(part.caughtUpAt().wallMs());
         if (since.atMs() == 0) {
             part.compaction().complete = since.at(nowMs);
             return false;
@@ -177,7 +177,8 @@ final class CompactionWatch {
         for (PartitionFetch part : parts) {
             if (part.compaction().gapChecked && mirror.compacted(part.id().topic())) {
                 part.recordIdleProgress();
-                Completeness now = part.compaction().complete.at(part.caughtUpAtMs());
+                Completeness now =
+                        part.compaction().complete.at(part.caughtUpAt().wallMs());
                 if (now.atMs() - part.compaction().storedMs > retentionMs(part) / STALE_PART) {
                     changed.put(part, now);
                 }

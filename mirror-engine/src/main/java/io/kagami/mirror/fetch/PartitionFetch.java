@@ -42,8 +42,8 @@ public final class PartitionFetch {
     private OptionalLong recreation = OptionalLong.empty();
     private long sourceStart = -1;
     private long sourceEnd = -1;
-    private long measuredAtMs = -1;
-    private long caughtUpAtMs = -1;
+    private Moment measuredAt = Moment.NEVER;
+    private Moment caughtUpAt = Moment.NEVER;
     private int seenEpoch = -1;
     private long mirroredBytes;
     private int writesInFlight;
@@ -153,8 +153,13 @@ public final class PartitionFetch {
         return sourceEnd;
     }
 
+    Moment caughtUpAt() {
+        return caughtUpAt;
+    }
+
+    /** By the wall clock as it is set now; -1 if the partition has not caught up. */
     public long caughtUpAtMs() {
-        return caughtUpAtMs;
+        return caughtUpAt.adjustedMs(mirror.executor());
     }
 
     /** The largest batch epoch received, including batches that were not appended; -1 before the first. */
@@ -195,19 +200,19 @@ public final class PartitionFetch {
         long end = mirroredEnd();
         if (assignment.isTracked()) {
             // The previous high watermark was valid until the response before this one.
-            checkCaughtUp(end, from.measuredBeforeMs());
+            checkCaughtUp(end, from.measuredBefore());
         }
         assignment.onHighWatermark();
         updateSourceEnd(highWatermark);
-        measuredAtMs = from.requestedAtMs();
-        checkCaughtUp(end, measuredAtMs);
+        measuredAt = from.requestedAt();
+        checkCaughtUp(end, measuredAt);
     }
 
     /** Responses to ranges arrive in any order, so their offsets only count where they are higher. */
-    void onRangeOffsets(int leaderEpoch, long logStartOffset, long highWatermark, long requestedAtMs) {
+    void onRangeOffsets(int leaderEpoch, long logStartOffset, long highWatermark, Moment requestedAt) {
         sourceStart = Math.max(sourceStart, logStartOffset);
         updateSourceEnd(Math.max(sourceEnd, highWatermark));
-        measuredAtMs = Math.max(measuredAtMs, requestedAtMs);
+        measuredAt = measuredAt.max(requestedAt);
         if (mark.leaderEpoch() == leaderEpoch) {
             mark = new SourceMark(
                     leaderEpoch, Math.max(mark.start(), logStartOffset), Math.max(mark.end(), highWatermark));
@@ -237,21 +242,21 @@ public final class PartitionFetch {
 
     void onAppended(int bytes, long endOffset) {
         mirroredBytes += bytes;
-        checkCaughtUp(reached(endOffset), measuredAtMs);
+        checkCaughtUp(reached(endOffset), measuredAt);
     }
 
     /** Counts the session's last response as progress: responses omit a partition that has nothing new. */
     void recordIdleProgress() {
         if (isAssigned() && assignment.responded()) {
-            long atMs = lastMeasuredAtMs();
-            compaction.onFetched(checkCaughtUp(mirroredEnd(), atMs), atMs);
+            Moment at = lastMeasuredAt();
+            compaction.onFetched(checkCaughtUp(mirroredEnd(), at), at.wallMs());
         }
     }
 
-    private boolean checkCaughtUp(long end, long atMs) {
+    private boolean checkCaughtUp(long end, Moment at) {
         boolean caughtUp = sourceEnd >= 0 && end >= sourceEnd;
         if (caughtUp) {
-            caughtUpAtMs = Math.max(caughtUpAtMs, atMs);
+            caughtUpAt = caughtUpAt.max(at);
         }
         return caughtUp;
     }
@@ -282,7 +287,7 @@ public final class PartitionFetch {
 
     /** The whole log was truncated to be copied again. */
     public void onLogEmptied() {
-        caughtUpAtMs = -1;
+        caughtUpAt = Moment.NEVER;
     }
 
     /** The log was last mirrored at this time, which bounds how long it may have missed tombstones. */
@@ -291,15 +296,15 @@ public final class PartitionFetch {
     }
 
     /** An idle partition is omitted from the responses of its session, so the session's last response is its measurement. */
-    private long lastMeasuredAtMs() {
-        return measuredAtMs >= 0 && isAssigned() && assignment.isTracked()
-                ? Math.max(measuredAtMs, fetcher().measuredAtMs())
-                : measuredAtMs;
+    private Moment lastMeasuredAt() {
+        return measuredAt.isKnown() && isAssigned() && assignment.isTracked()
+                ? measuredAt.max(fetcher().measuredAt())
+                : measuredAt;
     }
 
     /** The source's end offset according to fetch responses. */
     public SourceEnd fetchedEnd() {
-        return new SourceEnd(sourceEnd, lastMeasuredAtMs());
+        return new SourceEnd(sourceEnd, lastMeasuredAt().adjustedMs(mirror.executor()));
     }
 
     /** Whether fetch responses keep the source's end offset up to date. */
@@ -307,7 +312,7 @@ public final class PartitionFetch {
         return assignment.responded()
                 && isConnected()
                 && !fetcher().throttled()
-                && mirror.executor().nowMs() - lastMeasuredAtMs()
+                && lastMeasuredAt().ageMs(mirror.executor())
                         <= 2L * mirror.config().fetch().waitMs() + CURRENT_MS;
     }
 
@@ -328,7 +333,7 @@ public final class PartitionFetch {
                 polled.filter(newer -> lag < 0).orElseGet(this::fetchedEnd),
                 end,
                 lag,
-                caughtUpAtMs,
+                caughtUpAtMs(),
                 mirroredBytes,
                 assignment.responded(),
                 isAssigned() && assignment.leaderErrors() == 0 ? fetcher().respondedAtMs() : -1,

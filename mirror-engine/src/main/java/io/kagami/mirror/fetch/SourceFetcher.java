@@ -96,9 +96,9 @@ final class SourceFetcher implements CatchUp.Owner {
     /** Partitions that no response has reported since they were added. */
     private final Set<PartitionFetch> unreported = new LinkedHashSet<>();
 
-    private long measuredAtMs = -1;
-    private long measuredBeforeMs = -1;
-    private long requestedAtMs = -1;
+    private Moment measuredAt = Moment.NEVER;
+    private Moment measuredBefore = Moment.NEVER;
+    private Moment requestedAt = Moment.NEVER;
     private boolean throttled;
 
     private long respondedAtMs = -1;
@@ -196,20 +196,20 @@ final class SourceFetcher implements CatchUp.Owner {
     }
 
     /**
-     * When the last request was sent whose response covered the whole session; -1 before the first. The source read its high watermarks after that time.
+     * When the last request was sent whose response covered the whole session. The source read its high watermarks after that time.
      */
-    long measuredAtMs() {
-        return measuredAtMs;
+    Moment measuredAt() {
+        return measuredAt;
     }
 
-    /** The value of {@link #measuredAtMs} before the response that is being processed. */
-    long measuredBeforeMs() {
-        return measuredBeforeMs;
+    /** The value of {@link #measuredAt} before the response that is being processed. */
+    Moment measuredBefore() {
+        return measuredBefore;
     }
 
     /** When the request was sent whose response is being processed. */
-    long requestedAtMs() {
-        return requestedAtMs;
+    Moment requestedAt() {
+        return requestedAt;
     }
 
     /** Whether the last response was empty because of a quota (KIP-219). */
@@ -340,7 +340,7 @@ final class SourceFetcher implements CatchUp.Owner {
 
     private boolean hasBacklog(PartitionFetch part, Slot requested, Slot position) {
         boolean advanced = position.offset() > requested.offset();
-        boolean crowdedOut = position.equals(requested) && mirror.executor().nowMs() - part.caughtUpAtMs() > RECENT_MS;
+        boolean crowdedOut = position.equals(requested) && part.caughtUpAt().ageMs(mirror.executor()) > RECENT_MS;
         return position.offset() < part.sourceEnd()
                 && (advanced || crowdedOut)
                 && part.assignment().mayLeaveSession(position.offset());
@@ -449,7 +449,7 @@ final class SourceFetcher implements CatchUp.Owner {
             request.setMaxWaitMs(0); // do not delay the other partitions
         }
         inFlight = true;
-        requestedAtMs = mirror.executor().nowMs();
+        requestedAt = Moment.now(mirror.executor());
         Connection used = connection;
         FetchThrottle.Rates rates = throttle.rates();
         int timeoutMs = mirror.config().fetchTimeoutMs();
@@ -499,7 +499,7 @@ final class SourceFetcher implements CatchUp.Owner {
             }
             session.onAnswer(body.sessionId());
             source.learn(body.nodeEndpoints());
-            measuredBeforeMs = measuredAtMs;
+            measuredBefore = measuredAt;
             boolean anyRecords = false;
             Map<PartitionFetch, Slot> reported = new LinkedHashMap<>();
             for (FetchResponseData.FetchableTopicResponse topic : body.responses()) {
@@ -516,7 +516,7 @@ final class SourceFetcher implements CatchUp.Owner {
             }
             throttled = body.throttleTimeMs() > 0 && body.responses().isEmpty();
             if (!throttled && alone == null) {
-                measuredAtMs = requestedAtMs;
+                measuredAt = requestedAt;
                 requestUnreported(plan);
                 if (anyRecords && !closed && suspects.isEmpty()) {
                     moveBacklogs(reported, reply.sizeInBytes(), nowMs - sentAtMs);
