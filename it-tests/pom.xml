@@ -28,8 +28,10 @@
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-common</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-buffer</artifactId><scope>test</scope></dependency>
-    <!-- the simulation rewrites waits -->
+    <!-- the simulation rewrites waits, reads the nodes' meters and logs, and runs the CLI -->
     <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId><version>9.9.1</version><scope>test</scope></dependency>
+    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <!-- the second kind of source; needs a container engine, the default needs none -->
@@ -113,7 +115,7 @@
             <goals><goal>test</goal></goals>
             <configuration>
               <groups>simulation</groups>
-              <excludedGroups>${test.excluded.tags}</excludedGroups>
+              <excludedGroups combine.self="override">${test.excluded.tags}</excludedGroups>
               <!-- hashCode=2 makes identity hashes constant, so that a seed replays in every JVM. -->
               <argLine>${coverage.jvm} -javaagent:${project.build.directory}/${project.build.finalName}-agent.jar
                 -XX:+UnlockExperimentalVMOptions -XX:hashCode=2

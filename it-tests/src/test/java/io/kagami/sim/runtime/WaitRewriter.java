@@ -26,8 +26,7 @@ final class WaitRewriter extends ClassVisitor implements Opcodes {
 
     @Override
     public MethodVisitor visitMethod(int access, String name, String type, String signature, String[] thrown) {
-        MethodVisitor calls =
-                new Calls(super.visitMethod(access & ~ACC_SYNCHRONIZED, name, type, signature, thrown));
+        MethodVisitor calls = new Calls(super.visitMethod(access & ~ACC_SYNCHRONIZED, name, type, signature, thrown));
         return (access & ACC_SYNCHRONIZED) == 0 ? calls : new SynchronizedMethod(calls, (access & ACC_STATIC) != 0);
     }
 

@@ -20,6 +20,7 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+
 /** The requests of the operator and of the destination's clients during the faults. They run in the background, and may fail. */
 final class Commands {
     private static final long DRAIN_MS = 15_000;

@@ -1,6 +1,7 @@
 package io.kagami.sim.mirror.swarm;
 
 import java.util.function.Consumer;
+
 /** What the source, the operator and the destination's clients do. */
 enum Event {
     PRODUCE(run -> run.source.onLog(run.source::produce)),

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
+
 /** The two promises about a failover: a stop works in a disaster, and a passed check is right. */
 final class Failover {
     /** Covers the default replica.lag.time.max.ms twice, for a hung disk and for the ISR. */

@@ -17,6 +17,7 @@ import io.kagami.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+
 /**
  * A mirror runs while the source, the operator and clients act at random and faults hit the destination. The auditor checks the promises
  * meanwhile. Then the mirror must catch up and drain, or fail over.

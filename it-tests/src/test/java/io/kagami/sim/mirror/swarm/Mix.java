@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
+
 /** The cluster, the source and the kinds of event and fault that a seed has chosen. A test may change them to aim at one mechanism. */
 final class Mix {
     /** How a run ends. */

@@ -11,6 +11,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.Errors;
+
 /** The source's workload and faults. */
 final class SourceEvents {
     private static final int PRODUCERS = 2;
