@@ -4,6 +4,7 @@ import io.kagami.broker.net.RequestObserver;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.log.AbortedMemory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.ProducerMemory;
 import io.kagami.protocol.Api;
@@ -72,6 +73,10 @@ public final class Meters implements RequestObserver {
         Gauge.builder("kagami.producer.state.limit.entries", producers, ProducerMemory::limit)
                 .register(registry);
         FunctionCounter.builder("kagami.producer.state.evictions", producers, ProducerMemory::evictions)
+                .register(registry);
+        Gauge.builder("kagami.aborted.index.entries", AbortedMemory.PROCESS, AbortedMemory::used)
+                .register(registry);
+        Gauge.builder("kagami.aborted.index.limit.entries", AbortedMemory.PROCESS, AbortedMemory::limit)
                 .register(registry);
         Gauge.builder("kagami.fetches.waiting", table, PartitionTable::waiting).register(registry);
         Gauge.builder("kagami.partition.loop.queue", loops, PartitionLoops::queued)

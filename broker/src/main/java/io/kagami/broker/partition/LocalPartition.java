@@ -7,11 +7,13 @@ import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.cluster.Truncation;
 import io.kagami.broker.core.replication.Watermarks;
+import io.kagami.log.AbortedMemory;
 import io.kagami.log.Appended;
 import io.kagami.log.LogOptions;
 import io.kagami.log.LogView;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.StorageFault;
+import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerCheck;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerFault;
@@ -317,6 +319,7 @@ final class LocalPartition implements Replica {
                 if (!precondition.getAsBoolean()) {
                     return null;
                 }
+                refuseTransactionWithoutMemory(batches);
                 Appended appended = space.produce(this, log, batches, leaderEpoch);
                 announceAppend();
                 return appended;
@@ -382,6 +385,21 @@ final class LocalPartition implements Replica {
                     + mirror + ". Stop mirroring it to write to it.");
         }
         refuseUnlessLeader();
+    }
+
+    /** Open transactions can still end, and internal topics lose their aborted ones to compaction. */
+    private void refuseTransactionWithoutMemory(ByteBuffer batches) {
+        AbortedMemory memory = AbortedMemory.PROCESS;
+        int at = batches.position();
+        if (memory.used() >= memory.limit()
+                && BatchHeader.transactional(batches, at)
+                && !BatchHeader.control(batches, at)
+                && !OwnTopics.contains(topic)
+                && !log.producers().hasBegun(batches, at)) {
+            throw new KafkaStorageException("The logs of this broker have " + memory.used()
+                    + " aborted transactions, which is all that its heap allows, so no transaction can begin."
+                    + " Delete old records of the topics that have them, or raise the heap.");
+        }
     }
 
     private void refuseUnlessLeader() {

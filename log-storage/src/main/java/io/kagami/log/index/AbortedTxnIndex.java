@@ -1,5 +1,6 @@
 package io.kagami.log.index;
 
+import io.kagami.log.AbortedMemory;
 import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
@@ -11,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Transactions aborted by markers in one segment, in the order of the markers; the whole index is also in memory. The file comes into
@@ -29,6 +31,9 @@ public final class AbortedTxnIndex implements Closeable {
     private volatile boolean unforced;
     private Aborted[] entries = NONE;
     private volatile List<Aborted> published = List.of();
+
+    /** This index's part of {@link AbortedMemory}. */
+    private final AtomicInteger counted = new AtomicInteger();
 
     private AbortedTxnIndex(Disk disk, Path path) {
         this.disk = disk;
@@ -85,6 +90,7 @@ public final class AbortedTxnIndex implements Closeable {
         entries[count] = entry;
         // readers keep lists over the same array: slots below their size never change
         published = Arrays.asList(entries).subList(0, count + 1);
+        count(count + 1);
     }
 
     /** Whether the file holds what is in memory and nothing else. */
@@ -132,6 +138,11 @@ public final class AbortedTxnIndex implements Closeable {
     private void publish(List<Aborted> list) {
         entries = list.toArray(NONE);
         published = Arrays.asList(entries).subList(0, entries.length);
+        count(entries.length);
+    }
+
+    private void count(int now) {
+        AbortedMemory.PROCESS.add(now - (long) counted.getAndSet(now));
     }
 
     private static void put(ByteBuffer bytes, Aborted entry) {
@@ -141,6 +152,7 @@ public final class AbortedTxnIndex implements Closeable {
 
     @Override
     public void close() throws IOException {
+        count(0);
         if (file != null) {
             file.close();
         }
