@@ -9,9 +9,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.Desired;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclMessages;
@@ -26,6 +28,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.message.CreateAclsRequestData;
+import org.apache.kafka.common.message.CreateAclsResponseData;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -384,5 +388,24 @@ class AclSyncTest {
             assertThat(synced()).containsExactly(READER);
             assertThat(report().notes().toString()).contains("or permission: 1", FENCE.toString());
         });
+    }
+
+    @Test
+    void verifyReportsADenyOfTheDestinationWhenTheSourceHasNoAuthorizer() {
+        simulate(() -> {
+            start();
+            failListings(Errors.SECURITY_DISABLED);
+            round();
+            assertThat(world.operator.verify("t0").findings()).noneMatch(AclSyncTest::isAclDifference);
+
+            var deny = AclMessages.creation(acl("t0", "app", DENY));
+            world.applications.client.sendToAny(
+                    new CreateAclsRequestData().setCreations(List.of(deny)), CreateAclsResponseData.class);
+            assertThat(world.operator.verify("t0").findings()).anyMatch(AclSyncTest::isAclDifference);
+        });
+    }
+
+    private static boolean isAclDifference(MirrorFinding finding) {
+        return finding.kind().equals("ACLS") && finding.severity() == Severity.ERROR;
     }
 }

@@ -49,6 +49,9 @@ final class AclSync implements AclGate {
     /** Of the last listing that was stored; null before the first, and if either side has no authorizer. */
     private SourceAcls sourceAcls;
 
+    /** Whether the last listing showed that only the destination has an authorizer. */
+    private boolean sourceAllowsAll;
+
     private List<Acl> stale = List.of();
     private List<String> locked = List.of();
 
@@ -179,6 +182,7 @@ final class AclSync implements AclGate {
             inactive(done);
         } else if (listing.isEmpty()) {
             sourceAcls = null;
+            sourceAllowsAll = local.hasAuthorizer();
             access = AccessReport.NONE;
             unlock(topics, notApplicable("the source has no authorizer"), done);
         } else if (!local.hasAuthorizer()) {
@@ -218,6 +222,7 @@ final class AclSync implements AclGate {
     private void finish(
             AclPlan plan, SourceAcls listed, DestinationAcls destination, AclScope scope, SyncTimer.Done done) {
         sourceAcls = listed;
+        sourceAllowsAll = false;
         stale = plan.stale();
         access = compare(destination, scope);
         done.with(SyncTimer.Outcome.of(
@@ -284,13 +289,14 @@ final class AclSync implements AclGate {
         AccessReport report = lastReport();
         Set<String> topics = new HashSet<>(covered(Set.of()));
         topics.retainAll(new HashSet<>(selected));
-        if (sourceAcls != null && !topics.isEmpty()) {
+        if ((sourceAcls != null || sourceAllowsAll) && !topics.isEmpty()) {
             DestinationAcls destination = local.snapshot();
-            AclScope scope = scope(mirror, sourceAcls.clusterId(), topics);
-            report = compare(destination, scope);
+            AclScope scope = scope(mirror, sourceAllowsAll ? "" : sourceAcls.clusterId(), topics);
+            report = sourceAllowsAll ? report : compare(destination, scope);
             Set<Acl> synced = destination.ownedBy(mirror.name());
             List<Acl> denies = destination.owners().keySet().stream()
-                    .filter(acl -> acl.denies() && !sourceAcls.acls().contains(acl) && !synced.contains(acl))
+                    .filter(acl -> acl.denies() && !synced.contains(acl))
+                    .filter(acl -> sourceAllowsAll || !sourceAcls.acls().contains(acl))
                     .filter(acl -> !destination.owners().get(acl).contains(AclOwners.LOCK))
                     .filter(acl -> acl.type() != AclResource.CLUSTER && scope.touches(acl))
                     .sorted()
