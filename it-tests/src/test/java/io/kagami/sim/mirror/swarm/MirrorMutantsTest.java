@@ -43,6 +43,17 @@ class MirrorMutantsTest {
                             "BatchWalker.walk(batches, true)",
                             "BatchWalker.walk(batches, false)")),
             mutant(
+                    "a response is appended wherever the log ends",
+                    Invariant.NO_DUPLICATE,
+                    Scenario.REFETCH_DURING_APPEND::run,
+                    edit("mirror/fetch/FetcherPool", "|| part.isWriting()", ""),
+                    never(
+                            "mirror/fetch/FetchResponseHandler",
+                            "part.isWriting() && !part.tail().startedOn(from.connection())"),
+                    edit("mirror/fetch/TailCheck", "at.startOffset() == at.endOffset()", "at.startOffset() >= 0"),
+                    never("broker/partition/LocalPartition", "log.view().endOffset() != expectedEndOffset"),
+                    never("log/SegmentedLog", "base < next")),
+            mutant(
                     "batch epochs are not compared with the leader's",
                     Invariant.IDENTICAL_BATCHES,
                     Scenario.FALSE_EPOCHS::run,
@@ -195,6 +206,22 @@ class MirrorMutantsTest {
                             "mirror/runtime/RoutedLeaders",
                             "for (MirrorPartition id : response.partitions()) {",
                             "for (MirrorPartition id : reported.keySet()) {")),
+            mutant(
+                    "a lifecycle survives a new tenure",
+                    Invariant.PROGRESS,
+                    Scenario.UNNOTICED_LOSS_OF_LEADERSHIP::run,
+                    never("mirror/leader/MirrorLeader", "part.tenure() != tenure")),
+            mutant(
+                    "a cancelled truncation retracts the ledger entry of its successor",
+                    Invariant.NO_UNASKED_TRUNCATION,
+                    Scenario.TRUNCATION_CANCELLED_AND_REPEATED::run,
+                    edit("mirror/align/LogTruncator", "earlier == null", "earlier != decided")),
+            mutant(
+                    "a former leader rewinds groups",
+                    Invariant.SYNCED_OFFSETS,
+                    Scenario.LATE_REWIND::run,
+                    never("broker/mirror/ClusterGroups", "!topic.partition(partition.partition()).ledBy(sender)"),
+                    never("broker/mirror/LedgerLog", "!partition.ledBy(sender)")),
             mutant(
                     "a new leader names no truncation point",
                     Invariant.CONSISTENCY,

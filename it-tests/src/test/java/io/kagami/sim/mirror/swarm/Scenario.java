@@ -11,20 +11,26 @@ import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.sim.client.Admin;
+import io.kagami.sim.client.Client;
 import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.disk.Volume;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.net.Network;
 import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.world.Drive;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.apache.kafka.common.ElectionType;
+import org.apache.kafka.common.TopicPartition;
 
 /** Short runs under the swarm's auditor. Each leads into one situation that the swarm reaches only in few of its seeds. */
 enum Scenario {
@@ -145,6 +151,83 @@ enum Scenario {
                 PrivateApi.WRITE_MIRROR_STATES,
                 new MirrorMessages.WriteMirrorStatesRequest(MirrorWorld.MIRROR, List.of(late)),
                 MirrorMessages.PartitionEpochsResponse.class);
+    }),
+    REFETCH_DURING_APPEND(1, world -> {
+        SourceLog log = mirrored(world, 1);
+        world.run(3_000);
+        Drive drive = world.world.node(1).data();
+        drive.under("t0-0").hang(DiskCall::changes);
+        log.appendBatch(1, 20);
+        world.run(100);
+        log.lead(log.leader % 3 + 1, 0);
+        world.run(3_000);
+        drive.repair();
+        world.run(1_000);
+        awaitEqual(world);
+    }),
+    TRUNCATION_CANCELLED_AND_REPEATED(3, unreplicatedStores(), world -> {
+        SourceLog log = mirrored(world, 1);
+        assign(world, OwnTopics.MIRROR_STATE, 1);
+        assign(world, "t0", 1);
+        assign(world, OwnTopics.MIRROR_LEDGER, 2);
+        world.run(1_000);
+        Drive drive = world.world.node(2).data();
+        drive.under(OwnTopics.MIRROR_LEDGER).hang(call -> call == DiskCall.FORCE);
+        electUncleanly(world, log);
+        world.awaitPhase("t0", Phase.ULE_RECOVERY);
+        world.run(500);
+        ok(world.operator.pause("t0"));
+        world.awaitPhase("t0", Phase.PAUSED);
+        world.operator.async(() -> world.operator.resume("t0"));
+        world.run(1_500);
+        drive.repair();
+        awaitEqual(world);
+    }),
+    UNNOTICED_LOSS_OF_LEADERSHIP(4, unreplicatedStores(), world -> {
+        mirrored(world, 1);
+        assign(world, OwnTopics.MIRROR_STATE, 1);
+        assign(world, "t0", 4, 3);
+        world.run(1_000);
+        // Node 4 publishes no metadata while it creates a log, and merges changes once its queue is full.
+        Drive drive = world.world.node(4).data();
+        drive.under("other-0").hang(DiskCall::changes);
+        Admin admin = firstNode(world);
+        admin.createTopic("other", 1, 4, Map.of());
+        world.run(200);
+        for (int change = 0; change < 258; change++) {
+            admin.reassign(new TopicPartition("t0", 0), change % 2 == 0 ? List.of(3, 4) : List.of(4, 3));
+        }
+        lead(world, "t0", 3, 4);
+        lead(world, "t0", 4, 3);
+        drive.repair();
+        world.run(1_000);
+        world.operator.async(() -> world.operator.pause("t0"));
+        world.await("the pause", 10_000, () -> world.phase("t0") == Phase.PAUSED);
+    }),
+    LATE_REWIND(4, unreplicatedStores(), world -> {
+        SourceLog log = mirrored(world, 1);
+        commit(world, log, 1);
+        int coordinator = world.world.node(1).cluster().quorum().leaderId() == 2 ? 3 : 2;
+        assign(world, "__consumer_offsets", coordinator);
+        assign(world, OwnTopics.MIRROR_LEDGER, 1);
+        assign(world, OwnTopics.MIRROR_STATE, 1);
+        assign(world, "t0", 4, 1);
+        world.run(1_000);
+        Network.Link responses = link(world, world.world.node(coordinator), world.world.node(4));
+        responses.cut();
+        electUncleanly(world, log);
+        world.awaitPhase("t0", Phase.ULE_RECOVERY);
+        world.run(500);
+        lead(world, "t0", 1, 4);
+        world.source.produce(log, 5);
+        awaitEqual(world);
+        world.applications.commit("local", "t0", 0, log.end);
+        responses.restore();
+        world.run(2_000);
+        world.auditor.require(
+                world.committed("local", "t0", 0) == log.end,
+                Invariant.SYNCED_OFFSETS,
+                () -> "A group is rewound after the truncation");
     }),
     COMMIT_ABOVE_HIGH_WATERMARK(4, unreplicatedStores(), world -> {
         SourceLog log = mirrored(world, 1);
@@ -308,6 +391,32 @@ enum Scenario {
                 .filter(id -> id != partition.leader())
                 .map(world.world::node)
                 .toList();
+    }
+
+    /** Moves the topic's first partition to these nodes, of which the first leads. */
+    private static void assign(MirrorWorld world, String topic, Integer... nodes) {
+        world.applications.admin.reassign(new TopicPartition(topic, 0), List.of(nodes));
+        world.await(
+                "the reassignment",
+                () -> world.topic(topic).partition(0).replicas().equals(List.of(nodes)));
+        if (world.leader(topic, 0).id() != nodes[0]) {
+            lead(world, topic, nodes);
+        }
+    }
+
+    /** Reorders the replicas of the topic's first partition and elects the first. */
+    private static void lead(MirrorWorld world, String topic, Integer... nodes) {
+        TopicPartition partition = new TopicPartition(topic, 0);
+        Admin admin = firstNode(world);
+        admin.reassign(partition, List.of(nodes));
+        admin.elect(ElectionType.PREFERRED, partition);
+        world.await("the election", () -> world.topic(topic).partition(0).leader() == nodes[0]);
+    }
+
+    /** Sends to node 1, so that no request waits for a node with a fault. */
+    private static Admin firstNode(MirrorWorld world) {
+        List<String> address = world.world.bootstrapServers().subList(0, 1);
+        return new Admin(new Client(world.world, "admin", Duration.ofSeconds(5), address));
     }
 
     private static Network.Link link(MirrorWorld world, Node from, Node to) {
