@@ -52,6 +52,7 @@ abstract class PartitionStub {
                         yield CompletableFuture.completedFuture(null);
                     }
                     case "toString" -> name.toString();
+                    case "readable" -> true;
                     default -> throw new UnsupportedOperationException(method.getName());
                 });
     }

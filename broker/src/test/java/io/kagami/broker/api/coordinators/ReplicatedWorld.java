@@ -160,6 +160,7 @@ final class ReplicatedWorld implements AutoCloseable {
                 }
                 case "committed" -> committed();
                 case "force" -> CompletableFuture.completedFuture(null);
+                case "readable" -> true;
                 default -> throw new UnsupportedOperationException(method.getName());
             });
         }
