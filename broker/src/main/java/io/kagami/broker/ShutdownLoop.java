@@ -1,5 +1,6 @@
 package io.kagami.broker;
 
+import io.kagami.protocol.platform.Platform;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -19,10 +20,10 @@ final class ShutdownLoop {
                 () -> {
                     int code = Main.FAILED;
                     try {
-                        long begun = System.nanoTime();
+                        long begun = Platform.nanoTime();
                         LOG.info("stopping");
                         code = broker.stop() ? Main.OK : Main.FAILED;
-                        LOG.info("stopped after {} ms", TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun));
+                        LOG.info("stopped after {} ms", TimeUnit.NANOSECONDS.toMillis(Platform.nanoTime() - begun));
                     } finally {
                         stopped.countDown();
                         // the JVM would report the signal as exit code 143; a clean stop is no failure

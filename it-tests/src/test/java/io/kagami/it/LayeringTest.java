@@ -341,6 +341,21 @@ class LayeringTest {
                 .check(MAIN);
     }
 
+    /** The platform's clock has another origin, so a difference between the two means nothing. */
+    @Test
+    void theBrokerHasOneMonotonicClock() {
+        noClasses()
+                .that()
+                .resideInAnyPackage("io.kagami.broker..", "io.kagami.mirror..", "io.kagami.protocol..")
+                .and()
+                .doNotHaveSimpleName("SystemPlatform")
+                .should()
+                .accessTargetWhere(describe(
+                        "is System.nanoTime",
+                        access -> access.getTarget().getFullName().equals("java.lang.System.nanoTime()")))
+                .check(MAIN);
+    }
+
     @Test
     void aLoopOwnsAThread() {
         classes()

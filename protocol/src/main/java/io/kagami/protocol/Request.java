@@ -12,7 +12,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
  * @param header header as sent, api key and version included
  * @param body decoded body
  * @param frame the frame the body's record slices point into
- * @param arrivalNanos {@link System#nanoTime()} when the frame was complete
+ * @param arrivalNanos {@link io.kagami.protocol.platform.Platform#nanoTime} when the frame was complete
  */
 public record Request(Api api, RequestHeaderData header, ApiMessage body, ByteBuf frame, long arrivalNanos) {
     public short version() {

@@ -7,6 +7,7 @@ import io.kagami.broker.net.Session;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.codec.FrameDecoder;
+import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.security.ServerMechanism;
 import io.netty.channel.Channel;
 import java.nio.ByteBuffer;
@@ -170,7 +171,7 @@ final class SaslSession implements BiFunction<Request, Session, CompletionStage<
     private void open(SaslAttempt.Complete complete) {
         state = State.AUTHENTICATED;
         attempt = null;
-        loginNanos = System.nanoTime();
+        loginNanos = Platform.nanoTime();
         lifetimeMs = listener.config().reauthMs(mechanism);
         complete.expiresAtMs()
                 .ifPresent(expiry -> lifetimeMs = Math.min(
