@@ -235,7 +235,7 @@ public final class RaftCluster implements Cluster {
                 machine,
                 this::fail,
                 new RaftLoop.Host(
-                        Platform.current().newLoop(RaftLoop.THREAD_NAME),
+                        Platform.current().newMainLoop(RaftLoop.THREAD_NAME),
                         Platform::nanoTime,
                         Platform.current().newRandom()));
         link.connect(expected, raft::receive);

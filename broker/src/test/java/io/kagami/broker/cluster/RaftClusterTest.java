@@ -10,6 +10,7 @@ import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorError;
+import io.kagami.raft.RaftLoop;
 import io.kagami.raft.StoreFault;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -315,5 +316,17 @@ class RaftClusterTest {
                                 .mapToInt(t -> t.partitions())
                                 .sum())
                 .isEqualTo(10_000);
+    }
+
+    /** A program may start a broker and return from its main method. */
+    @Test
+    void theRaftLoopKeepsTheJvmRunning(@TempDir Path metadata) {
+        try (RaftCluster running = RaftCluster.start(metadata, 1, null, InstantSource.system())) {
+            assertThat(running.quorum().leading()).isTrue();
+            assertThat(Thread.getAllStackTraces().keySet())
+                    .filteredOn(thread -> thread.getName().equals(RaftLoop.THREAD_NAME))
+                    .isNotEmpty()
+                    .noneMatch(Thread::isDaemon);
+        }
     }
 }

@@ -51,6 +51,11 @@ public interface Platform {
     /** One daemon thread. A shutdown drops its delayed and periodic tasks. */
     ScheduledExecutorService newLoop(String name);
 
+    /** As {@link #newLoop}, but its thread keeps the JVM running until it is shut down. */
+    default ScheduledExecutorService newMainLoop(String name) {
+        return newLoop(name);
+    }
+
     /** A timer for many timeouts that are mostly cancelled. */
     Timer newWheelTimer(String name, int tickMs);
 

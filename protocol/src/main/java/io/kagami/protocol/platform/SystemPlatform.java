@@ -93,7 +93,20 @@ public final class SystemPlatform implements Platform {
 
     @Override
     public ScheduledExecutorService newLoop(String name) {
-        ScheduledThreadPoolExecutor loop = new ScheduledThreadPoolExecutor(1, task -> daemon(name, task));
+        return loop(task -> daemon(name, task));
+    }
+
+    @Override
+    public ScheduledExecutorService newMainLoop(String name) {
+        return loop(task -> {
+            Thread thread = new Thread(task, name);
+            thread.setDaemon(false);
+            return thread;
+        });
+    }
+
+    private static ScheduledExecutorService loop(ThreadFactory thread) {
+        ScheduledThreadPoolExecutor loop = new ScheduledThreadPoolExecutor(1, thread);
         loop.setRemoveOnCancelPolicy(true);
         loop.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         return loop;
