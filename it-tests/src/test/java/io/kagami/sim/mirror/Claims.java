@@ -38,16 +38,10 @@ public final class Claims {
     private final Map<SourceLog, NavigableMap<Long, Long>> ends = new HashMap<>();
 
     private final Map<SourceLog, Long> reliableFromMs = new HashMap<>();
-    private int zeroLags;
 
     Claims(Auditor auditor, Source source) {
         this.auditor = auditor;
         this.source = source;
-    }
-
-    /** How many lags of 0 were checked. */
-    public int zeroLags() {
-        return zeroLags;
     }
 
     void recordEnds() {
@@ -82,7 +76,6 @@ public final class Claims {
                     if (end != null
                             && !log.understated.contains(partition.sourceOffset())
                             && atMs >= reliableFromMs.getOrDefault(log, 0L)) {
-                        zeroLags++;
                         long last = end.getValue() - 1;
                         auditor.require(
                                 last < partition.destinationOffset()

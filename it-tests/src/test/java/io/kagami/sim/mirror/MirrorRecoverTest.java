@@ -11,9 +11,7 @@ import io.kagami.sim.Simulation;
 import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Drive;
-import io.kagami.sim.world.Node;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -131,19 +129,19 @@ class MirrorRecoverTest {
     }
 
     @Test
-    void aRecopyStoredByAnEarlierReleaseIsNotRepeated() {
+    void aRecopyIsNotRepeatedAfterARestart() {
         simulate(world -> {
             mirrorOneTopic(world);
-            Node node = world.world.node(1);
-            // No request of this release writes the permit without RECOVER.
-            node.process().call(() -> node.cluster()
-                    .setDesired(MirrorWorld.MIRROR, List.of("t0"), Desired.MIRRORING, Set.of(Permit.RECOPY))
-                    .toCompletableFuture()
-                    .join());
+            ok(world.operator.stop("t0"));
+            ok(world.operator.start("t0", Permit.RECOPY));
+            world.awaitEqual();
+            // Earlier releases also stored a recover request like this.
+            assertThat(world.topic("t0").permits()).contains(Permit.RECOPY).doesNotContain(Permit.RECOVER);
+            List<Integer> recopies = truncations(world);
             world.crash(false);
             world.run(10_000);
             world.assertEqual();
-            assertThat(truncations(world)).containsOnly(0);
+            assertThat(truncations(world)).isEqualTo(recopies);
         });
     }
 }

@@ -12,7 +12,6 @@ import io.kagami.sim.mirror.ReplicaLog;
 import io.kagami.sim.world.Invariant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
@@ -32,6 +31,7 @@ final class Commands {
     private final MirrorWorld world;
     private final Operator operator;
     private final SourceEvents source;
+    private final Consumer<Outcome> outcomes;
     private final Random random;
     /** Topics with a stop that has no response, whose result a drain might repeat. */
     private final List<String> stopping = new ArrayList<>();
@@ -39,10 +39,11 @@ final class Commands {
     private int pending;
     private boolean describing;
 
-    Commands(MirrorWorld world, SourceEvents source) {
+    Commands(MirrorWorld world, SourceEvents source, Consumer<Outcome> outcomes) {
         this.world = world;
         this.operator = world.operator;
         this.source = source;
+        this.outcomes = outcomes;
         this.random = world.random;
     }
 
@@ -190,12 +191,8 @@ final class Commands {
         }
     }
 
-    /**
-     * Blocks, and checks what a successful drain claims. The source changes just before it and in its first seconds.
-     *
-     * @return the response, or empty if it was lost
-     */
-    Optional<MirrorResponse> drain(String name, Runnable change) {
+    /** Blocks, and checks what a successful drain claims. The source changes just before it and in its first seconds. */
+    void drain(String name, Runnable change) {
         awaitResponses();
         change.run();
         TopicImage before = world.topic(name);
@@ -210,8 +207,8 @@ final class Commands {
             stopping.remove(name);
             if (Operator.errorOf(response) == 0 && !contested) {
                 world.auditor.claims().checkDrained(name, response);
+                outcomes.accept(Outcome.DRAIN);
             }
         }
-        return responses.stream().findAny();
     }
 }

@@ -9,6 +9,7 @@ import io.kagami.sim.fault.MajorityLoss;
 import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.world.Drive;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
@@ -44,19 +45,18 @@ final class Failover {
             case SLOW_DISKS ->
                 nodes.forEach(node -> node.machine().drives().forEach(drive -> drive.slow(SLOW_FSYNC_MS)));
             case BROKEN_NODE -> {
-                Health.awaitRecovery(world.world);
-                if (run.survivesNodeLoss()) {
-                    run.faults.breakForGood(run.anyNode());
-                }
+                run.awaitRecovery();
+                run.breakIfSurvivable();
             }
             case LOST_MAJORITY -> loseMajority();
         }
         List<TopicImage> topics = run.topics();
         stop(topics, Invariant.FAILOVER, Permit.FORCE);
         if (handicap == Mix.Handicap.FULL_DISKS) {
-            nodes.forEach(node -> node.data().repair());
+            nodes.forEach(node -> node.data().volume().capacity(Drive.CAPACITY_BYTES));
         }
         use(topics, Invariant.FAILOVER);
+        run.outcomes.accept(Outcome.DISASTER_FAILOVER);
     }
 
     private void loseMajority() {
@@ -66,14 +66,7 @@ final class Failover {
         if (!world.auditor.image().topics().values().stream()
                 .flatMap(topic -> topic.partitionImages().stream())
                 .allMatch(partition -> partition.replicas().contains(survivor.id()))) {
-            // The records, states and ledger entries that only the other nodes had are gone.
-            List.of(
-                            Invariant.NO_UNASKED_TRUNCATION,
-                            Invariant.NO_SILENT_GAP,
-                            Invariant.SYNCED_OFFSETS,
-                            Invariant.ONE_WRITER,
-                            Invariant.CLEAN_STOP)
-                    .forEach(world.auditor::waive);
+            run.acceptLoss();
         }
         MajorityLoss.recoverOn(world.world, survivor);
     }
@@ -89,7 +82,10 @@ final class Failover {
         world.source.stopAll();
         List<?> kinds = ((List<?>) check.json().get("findings"))
                 .stream().map(finding -> ((Map<?, ?>) finding).get("kind")).toList();
-        if (kinds.isEmpty() && mayBreakNode && world.world.nodes().size() > 1) {
+        if (kinds.isEmpty()
+                && mayBreakNode
+                && !run.hasBrokenNode()
+                && world.world.nodes().size() > 1) {
             run.faults.breakForGood(run.anyNode());
         }
         List<TopicImage> topics = run.topics().stream()
@@ -99,6 +95,7 @@ final class Failover {
         long lagMs = ((Number) check.json().get("lagMs")).longValue();
         topics.forEach(topic -> world.auditor.claims().checkLoss(topic, checkedAtMs - Math.max(lagMs, IDLE_MS)));
         use(topics, Invariant.READINESS);
+        run.outcomes.accept(Outcome.CHECKED_FAILOVER);
         return true;
     }
 

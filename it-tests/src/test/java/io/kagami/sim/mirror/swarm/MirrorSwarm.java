@@ -3,9 +3,11 @@ package io.kagami.sim.mirror.swarm;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.sim.fault.Fault;
 import io.kagami.sim.fault.Faults;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.mirror.MirrorWorld;
@@ -17,6 +19,7 @@ import io.kagami.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * A mirror runs while the source, the operator and clients act at random and faults hit the destination. The auditor checks the promises
@@ -38,27 +41,37 @@ final class MirrorSwarm {
     final SourceEvents source;
     final Commands commands;
     final Faults faults;
+    final Consumer<Outcome> outcomes;
     private final MirrorWorld world;
     private final Mix mix;
     private final Failover failover;
     private boolean faultsRun;
+    /** The node that stays broken, or null. */
+    private Node broken;
 
-    private MirrorSwarm(World simulated, Mix mix) {
+    private Runnable repair;
+
+    private MirrorSwarm(World simulated, Mix mix, Consumer<Outcome> outcomes) {
         this.mix = mix;
+        this.outcomes = outcomes;
         this.world = new MirrorWorld(simulated, mix.nodes, mix.serverSettings());
         this.source = new SourceEvents(world, mix);
-        this.commands = new Commands(world, source);
+        this.commands = new Commands(world, source, outcomes);
         this.faults = new Faults(simulated, mix.faults);
         this.failover = new Failover(this, world);
     }
 
-    /** Returns the hash of the run. */
     static long run(long seed, Consumer<Mix> adjustment) {
+        return run(seed, adjustment, outcome -> {});
+    }
+
+    /** Returns the hash of the run. */
+    static long run(long seed, Consumer<Mix> adjustment, Consumer<Outcome> outcomes) {
         return World.run(seed, world -> {
             Mix mix = new Mix(world.scheduler().newRandom());
             adjustment.accept(mix);
             world.describe(mix.toString());
-            new MirrorSwarm(world, mix).run();
+            new MirrorSwarm(world, mix, outcomes).run();
         });
     }
 
@@ -85,18 +98,81 @@ final class MirrorSwarm {
             case CHECKED_FAILOVER -> checkAndFailOver();
             case DISASTER -> failover.inDisaster(mix.handicap);
         }
-        world.auditor.audit();
+        topics().stream().filter(world.auditor.stores()::hasReceipt).forEach(topic -> outcomes.accept(Outcome.STOP));
+        world.ledger().stream()
+                .filter(entry -> entry.kind() == LedgerEntry.Kind.TRUNCATED)
+                .forEach(entry -> outcomes.accept(Outcome.TRUNCATION));
+        if (broken != null) {
+            outcomes.accept(Outcome.BROKEN_NODE);
+        }
     }
 
     private void startFaults() {
+        if (mix.faults.contains(Fault.UNCLEAN_ELECTION)) {
+            world.auditor.always(() -> {
+                if (faults.budget().exceeded()) {
+                    acceptLoss();
+                }
+            });
+        }
         if (!mix.faults.isEmpty()) {
             world.auditor.allowInFlight(IN_FLIGHT_MS);
             faultsRun = true;
             world.world.scheduler().after(0, () -> {
                 faults.run((long) mix.steps * STEP_MS_MAX / 2);
                 faults.end();
+                if (mix.brokenAtOnce) {
+                    breakIfSurvivable();
+                }
                 faultsRun = false;
             });
+        }
+    }
+
+    /** The destination has lost committed records, and states, offsets and ledger entries may be among them. */
+    void acceptLoss() {
+        List.of(
+                        Invariant.NO_UNASKED_TRUNCATION,
+                        Invariant.NO_SILENT_GAP,
+                        Invariant.SYNCED_OFFSETS,
+                        Invariant.ONE_WRITER,
+                        Invariant.CLEAN_STOP)
+                .forEach(world.auditor::waive);
+    }
+
+    /** Leaves one node broken for as long as the others have what they need. */
+    void breakIfSurvivable() {
+        if (broken != null || mix.nodes == 1) {
+            return;
+        }
+        Node node = faults.budget().damaged().orElseGet(this::anyNode);
+        if (node.running() && survivesLossOf(node)) {
+            broken = node;
+            repair = faults.breakForGood(node);
+            world.world.scheduler().after(0, () -> {
+                while (broken == node && survivesLossOf(node)) {
+                    world.world.sleep(POLL_MS);
+                }
+                if (broken == node) {
+                    repairNode();
+                }
+            });
+        }
+    }
+
+    private void repairNode() {
+        broken = null;
+        repair.run();
+    }
+
+    boolean hasBrokenNode() {
+        return broken != null;
+    }
+
+    /** Returns at once while a node stays broken. */
+    void awaitRecovery() {
+        if (broken == null) {
+            Health.awaitRecovery(world.world);
         }
     }
 
@@ -112,15 +188,15 @@ final class MirrorSwarm {
 
     private void catchUpAndDrain() {
         catchUp();
-        if (survivesNodeLoss()) {
-            Node broken = anyNode();
-            Runnable repair = faults.breakForGood(broken);
-            world.source.topics.values().forEach(topic -> topic.partitions.forEach(world.source::produce));
-            awaitEqual(broken, () -> {});
-            repair.run();
-            awaitEqual(null, () -> {});
-            Health.awaitRecovery(world.world);
+        breakIfSurvivable();
+        world.source.topics.values().forEach(topic -> topic.partitions.forEach(world.source::produce));
+        awaitEqual(() -> {});
+        if (broken != null) {
+            outcomes.accept(Outcome.BROKEN_NODE);
+            repairNode();
+            awaitEqual(() -> {});
         }
+        awaitRecovery();
         for (TopicImage topic : topics()) {
             if (topic.mirrored() && hasSource(topic)) {
                 commands.drain(topic.name(), this::changeSource);
@@ -134,10 +210,11 @@ final class MirrorSwarm {
             return;
         }
         catchUp();
-        boolean breaks = mix.nodes > 1 && world.random.nextInt(3) == 0;
+        boolean breaks = mix.nodes > 1 && broken == null && world.random.nextInt(3) == 0;
         if (breaks) {
-            boolean survives = survivesNodeLoss();
-            faults.breakForGood(anyNode());
+            Node node = anyNode();
+            boolean survives = survivesLossOf(node);
+            faults.breakForGood(node);
             world.run(survives ? world.random.nextInt(10_000) : DETECTION_MS);
         }
         for (int checks = 0; checks < CHECKS_MAX; checks++) {
@@ -152,7 +229,7 @@ final class MirrorSwarm {
 
     private void catchUp() {
         source.heal();
-        Health.awaitRecovery(world.world);
+        awaitRecovery();
         if (mix.haltsAtGaps) {
             commands.attempt(() -> world.operator.alter("retention.gap.policy", null));
         }
@@ -160,8 +237,8 @@ final class MirrorSwarm {
         commands.attempt(() -> world.operator.recover("all"));
         boolean restarts = world.random.nextBoolean();
         world.run(5 * POLL_MS);
-        awaitEqual(null, () -> topics().forEach(topic -> commands.attempt(() -> repair(topic, restarts))));
-        Health.awaitRecovery(world.world);
+        awaitEqual(() -> topics().forEach(topic -> commands.attempt(() -> repair(topic, restarts))));
+        awaitRecovery();
     }
 
     /** What an operator does who wants the topic to be mirrored. */
@@ -181,14 +258,14 @@ final class MirrorSwarm {
         }
     }
 
-    /** @param broken a node whose replicas may stay behind, or null */
-    private void awaitEqual(Node broken, Runnable meanwhile) {
+    /** The replicas of a broken node may stay behind. */
+    private void awaitEqual(Runnable meanwhile) {
         long deadlineMs = world.nowMs() + CATCH_UP_MS;
-        for (int polls = 0; polls == 0 || !problems(broken).isEmpty(); polls++) {
+        for (int polls = 0; polls == 0 || !problems().isEmpty(); polls++) {
             Violation.require(
                     world.nowMs() < deadlineMs,
                     Invariant.PROGRESS,
-                    () -> problems(broken) + "; " + Health.describe(world.world));
+                    () -> problems() + "; " + Health.describe(world.world));
             if (polls % 10 == 0) {
                 meanwhile.run();
             }
@@ -196,7 +273,7 @@ final class MirrorSwarm {
         }
     }
 
-    private List<String> problems(Node broken) {
+    private List<String> problems() {
         List<String> problems = new ArrayList<>();
         world.source.topics.keySet().stream()
                 .filter(name -> world.topic(name) == null && broken == null)
@@ -248,13 +325,14 @@ final class MirrorSwarm {
                 .toList();
     }
 
-    /** Whether every partition has more replicas than its minimum ISR. */
-    boolean survivesNodeLoss() {
+    /** Whether every partition has more replicas than its minimum ISR, and another node is known to have all its records. */
+    private boolean survivesLossOf(Node node) {
         ClusterImage image = world.auditor.image();
-        return mix.nodes > 1
-                && image.topics().values().stream().allMatch(topic -> topic.partitionImages().stream()
-                        .allMatch(partition -> partition.replicationFactor()
-                                > image.policy(topic).minIsr(partition)));
+        return image.topics().values().stream().allMatch(topic -> topic.partitionImages().stream()
+                .allMatch(partition ->
+                        partition.replicationFactor() > image.policy(topic).minIsr(partition)
+                                && Stream.concat(partition.isr().stream(), partition.elr().stream())
+                                        .anyMatch(id -> id != node.id())));
     }
 
     Node anyNode() {

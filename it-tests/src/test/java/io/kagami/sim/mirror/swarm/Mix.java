@@ -57,6 +57,9 @@ final class Mix {
     final List<Event> events = new ArrayList<>();
 
     Set<Fault> faults;
+    /** Whether a node stays broken from the end of the faults on, before the cluster has recovered from them. */
+    boolean brokenAtOnce;
+
     Ending ending;
     Handicap handicap;
 
@@ -87,6 +90,10 @@ final class Mix {
         }
         ending = Ending.values()[random.nextInt(Ending.values().length)];
         handicap = Handicap.values()[random.nextInt(nodes == 1 ? 3 : Handicap.values().length)];
+        brokenAtOnce = nodes > 1 && handicap != Handicap.LOST_MAJORITY && random.nextInt(3) == 0;
+        if (nodes > 1 && random.nextInt(6) == 0) {
+            faults.add(Fault.UNCLEAN_ELECTION);
+        }
     }
 
     private static double rate(RandomGenerator random) {
@@ -116,6 +123,7 @@ final class Mix {
         events.add(Event.PRODUCE);
         events.addAll(List.of(kinds));
         faults = Set.of();
+        brokenAtOnce = false;
         ending = Ending.DRAIN;
         handicap = Handicap.NONE;
     }
@@ -147,7 +155,7 @@ final class Mix {
 
     @Override
     public String toString() {
-        return "%d nodes, %s, %s, compaction %b, retention %b, transactions %b, rewinds %b, Fetch v%d, lies %s, flips %s, %s, %s, %s, %s"
+        return "%d nodes, %s, %s, compaction %b, retention %b, transactions %b, rewinds %b, Fetch v%d, lies %s, flips %s, %s, %s, broken at once %b, %s, %s"
                 .formatted(
                         nodes,
                         serverSettings(),
@@ -161,6 +169,7 @@ final class Mix {
                         flips,
                         new TreeSet<>(events),
                         faults,
+                        brokenAtOnce,
                         ending,
                         handicap);
     }
