@@ -44,7 +44,9 @@ public final class FaultBudget {
     /** If this allows it, the node must stop acknowledging at once, and {@link #repairing} must follow the damage. */
     boolean allowsDamage(Node node) {
         ClusterImage image = world.image();
-        if (image == null || damaged().filter(other -> other != node).isPresent()) {
+        if (image == null
+                || world.nodes().size() == 1
+                || damaged().filter(other -> other != node).isPresent()) {
             return false;
         }
         boolean copied = image.topics().values().stream().allMatch(topic -> topic.partitionImages().stream()

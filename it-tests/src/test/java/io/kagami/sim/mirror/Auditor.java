@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -45,6 +46,9 @@ public final class Auditor {
     private final List<Runnable> checks = new ArrayList<>();
     private final List<Runnable> commits = new ArrayList<>();
     private ClusterImage image;
+    /** A node's partitions get an image before the node publishes it. Null while no node is ready. */
+    private ClusterImage newestOfPartitions;
+
     private boolean auditing;
     private long inFlightMs = 1_500;
 
@@ -130,7 +134,13 @@ public final class Auditor {
             claims.recordEnds();
             image = Objects.requireNonNullElse(world.image(), image);
             List<Sighting> sightings = new ArrayList<>();
-            world.nodes().stream().filter(Node::ready).forEach(node -> look(node, sightings));
+            List<Node> ready = world.nodes().stream().filter(Node::ready).toList();
+            newestOfPartitions = ready.stream()
+                    .flatMap(node -> Stream.of(node.partitions().image(), image, newestOfPartitions))
+                    .filter(Objects::nonNull)
+                    .max(Comparator.comparingLong(ClusterImage::index))
+                    .orElse(null);
+            ready.forEach(node -> look(node, sightings));
             sightings.sort(Comparator.comparing(sighting -> !sighting.leads()));
             sightings.forEach(sighting ->
                     partition(sighting.topic(), sighting.replica().partition()).check(sighting));
@@ -178,7 +188,7 @@ public final class Auditor {
 
     /** False on a node that has not heard of the last election. */
     private boolean isNewest(TopicImage topic, int number) {
-        TopicImage newest = image == null ? null : image.topics().get(topic.name());
+        TopicImage newest = newestOfPartitions.topics().get(topic.name());
         return newest == null
                 || number >= newest.partitions()
                 || newest.partition(number).electedEpoch()

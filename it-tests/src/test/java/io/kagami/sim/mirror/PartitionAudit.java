@@ -54,6 +54,7 @@ final class PartitionAudit {
     private TopicImage topic;
     private ReplicaLog leader;
     private int leaderTruncations;
+    private long leaderStart;
     private int leaderEpoch = -1;
     private long ledAtMs = -1;
     private PartitionState lastState;
@@ -252,19 +253,26 @@ final class PartitionAudit {
         // Without power, a leader loses what was not flushed; the mirror fetches it again.
         boolean lostPower = !Objects.equals(powerLosses.put(now.node(), losses), losses) && losses > 0;
         if (log != leader || log.truncations() != leaderTruncations) {
+            // A log that begins anew may start below what retention or the source has deleted.
             List<Stored> gone = visible.values().stream()
-                    .filter(batch -> batch.next() > log.start() && !has(log, batch))
+                    .filter(batch -> batch.next() > Math.max(leaderStart, log.start()) && !has(log, batch))
                     .toList();
             if (!gone.isEmpty()) {
                 visible.tailMap(gone.get(0).base()).clear();
                 if (!lostPower && topic.mirror() != null) {
-                    checkTruncation(gone, Math.max(log.start(), gone.get(0).base()));
+                    checkTruncation(
+                            gone,
+                            Math.max(
+                                    Math.max(leaderStart, log.start()),
+                                    gone.get(0).base()));
                     checkRewound(log, gone.get(0).base());
                 }
             }
+            visible.values().removeIf(batch -> batch.next() > log.start() && !has(log, batch));
             leader = log;
             leaderTruncations = log.truncations();
         }
+        leaderStart = log.start();
         long highWatermark = now.replica().highWatermark();
         highestVisible = Math.max(highestVisible, highWatermark);
         for (Stored batch :
@@ -304,7 +312,7 @@ final class PartitionAudit {
 
     /** No synced offset may point into the truncated tail. A log that is copied anew gets the same offsets again. */
     private void checkRewound(ReplicaLog log, long from) {
-        if (!log.batches().headMap(from).isEmpty()) {
+        if (log.hasBatchBelow(from)) {
             auditor.stores()
                     .offsets(topic.name(), number)
                     .forEach((group, commit) -> require(
@@ -323,7 +331,7 @@ final class PartitionAudit {
             return;
         }
         require(position != null, Invariant.CLEAN_STOP, () -> "is released without a last mirrored position");
-        if (position == null || batches.headMap(position.endOffset()).isEmpty()) {
+        if (position == null || !now.log().hasBatchBelow(position.endOffset())) {
             return;
         }
         List<Stored> resets = batches.tailMap(position.endOffset()).values().stream()

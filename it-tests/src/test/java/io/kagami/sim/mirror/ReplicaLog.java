@@ -70,6 +70,10 @@ public final class ReplicaLog {
         return batches.tailMap(first != null && first.getValue().next() > start() ? first.getKey() : start(), true);
     }
 
+    boolean hasBatchBelow(long offset) {
+        return batches().lowerKey(offset) != null;
+    }
+
     Collection<Stored> from(long offset) {
         return batches.tailMap(offset).values();
     }
