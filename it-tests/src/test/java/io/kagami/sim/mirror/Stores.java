@@ -88,19 +88,21 @@ public final class Stores {
                 .toList();
     }
 
-    List<LedgerEntry> ledger(Uuid topicId, int partition) {
+    public List<LedgerEntry> ledger(Uuid topicId, int partition) {
         return ledger().stream()
                 .filter(entry -> entry.topicId().equals(topicId) && entry.partition() == partition)
                 .toList();
     }
 
+    /** Several entries may share the range. */
     boolean inLedger(Uuid topicId, int partition, long first, long last) {
         return ledger(topicId, partition).stream()
                 .anyMatch(entry -> entry.kind() != LedgerEntry.Kind.GROUP_REWOUND
                         && entry.kind() != LedgerEntry.Kind.CUT_CALLED_OFF
                         && entry.firstOffset() <= first
-                        && entry.lastOffset() >= last
-                        && (entry.kind() != LedgerEntry.Kind.QUARANTINED || entry.salvaged() != null));
+                        && entry.lastOffset() >= first
+                        && (entry.kind() != LedgerEntry.Kind.QUARANTINED || entry.salvaged() != null)
+                        && (entry.lastOffset() >= last || inLedger(topicId, partition, entry.lastOffset() + 1, last)));
     }
 
     /** Whether the topic's last stop has its receipt. */

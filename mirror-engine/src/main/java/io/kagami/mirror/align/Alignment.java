@@ -71,7 +71,7 @@ public final class Alignment {
     public Alignment(MirrorContext mirror, SourceCluster source, BatchProbe probe, RetentionCheck retention) {
         this.mirror = mirror;
         this.source = source;
-        this.divergence = new DivergenceFinder(mirror, source.offsets(), probe);
+        this.divergence = new DivergenceFinder(mirror, source, probe);
         this.truncator = new LogTruncator(mirror);
 
         this.guard = new TruncationGuard(source);
@@ -268,6 +268,10 @@ public final class Alignment {
                             run.why() == Trigger.NEW_LEADER ? OptionalInt.of(leaderEpoch) : OptionalInt.empty());
             if (run.why() == Trigger.STATE && at.startOffset() < at.endOffset()) {
                 compareRecords(run, attempt);
+            } else if (run.why() != Trigger.NEW_LEADER
+                    && at.startOffset() == at.endOffset()
+                    && at.startOffset() > response.sourceStart()) {
+                compareEmpty(run, attempt);
             } else {
                 aligned(run, at);
             }
@@ -291,6 +295,20 @@ public final class Alignment {
                 onDiverged(run, at, common.end(), rewrote(at, common.end()));
             } else {
                 aligned(run, at);
+            }
+        });
+    }
+
+    /** The source may have replaced records that retention has deleted here. Continuing at the log end would skip the new ones. */
+    private void compareEmpty(Run run, int attempt) {
+        findDivergence(run, Long.MAX_VALUE, attempt, (at, common) -> {
+            if (common.end() >= at.endOffset()) {
+                aligned(run, at);
+            } else if (run.mirroring() && follows(run.part())) {
+                run.part().owner().followUnclean();
+            } else {
+                onDiverged(
+                        run, at, common.end(), "the source has lost records that the destination has already deleted");
             }
         });
     }
@@ -321,7 +339,7 @@ public final class Alignment {
             return;
         }
         // Always wait: a crash may have interrupted the wait after a truncation.
-        boolean all = Lifecycle.afterUnclean(part.owner().state()) && follows(part);
+        boolean all = Lifecycle.afterUnclean(part.owner().state()) && follows(part) && truncator.wasTruncated(part);
         truncator.awaitReplicas(part, all, run.current(), () -> settled(run));
     }
 
@@ -436,7 +454,7 @@ public final class Alignment {
             part.owner().failed(loop.get());
         } else if (local.isEmpty()) {
             retry(run, LOCAL_LOG, attempt);
-        } else if (local.get().startOffset() == local.get().endOffset()) {
+        } else if (local.get().endOffset() == 0) {
             compare(run, local.get(), attempt);
         } else {
             Optional<LastPosition> bound = ExistingLogCheck.bound(
@@ -444,6 +462,10 @@ public final class Alignment {
                     source,
                     part.id(),
                     response.memory(part.id().topicId(), part.id().partition()));
+            if (local.get().startOffset() == local.get().endOffset()) {
+                firstOfEmpty(run, bound.map(LastPosition::endOffset).orElse(0L), attempt);
+                return;
+            }
             bound.ifPresent(stop -> part.fetch().onEarlierStop(stop.stoppedAtMs()));
             long limit = bound.map(LastPosition::endOffset).orElse(local.get().startOffset());
             findDivergence(run, limit, attempt, (at, found) -> {
@@ -461,11 +483,22 @@ public final class Alignment {
         }
     }
 
+    /** An empty log may end above its last mirrored offset. Moving it back removes no record, and so needs no permit. */
+    private void firstOfEmpty(Run run, long bound, int attempt) {
+        findDivergence(run, bound, attempt, (at, common) -> {
+            if (common.end() < at.endOffset()) {
+                planner.truncateToResume(run.part(), run.current(), at, common.end(), false, () -> attempt(run, 1));
+            } else {
+                compare(run, at, attempt);
+            }
+        });
+    }
+
     /** @param onlyMarks whether only the control records of an earlier stop would be truncated */
     private void judgeFirst(Run run, Position at, long common, boolean bounded, boolean onlyMarks) {
         PartitionAlignment part = run.part();
         boolean gap = bounded && part.fetch().sourceStart() > at.endOffset();
-        long from = gap ? at.startOffset() : common;
+        long from = gap ? at.startOffset() : Math.max(at.startOffset(), common);
         if (!bounded && !permitted(part, Permit.FROM_SCRATCH)) {
             part.owner()
                     .failed(Failure.permanent("no alignment position: the " + (at.endOffset() - at.startOffset())

@@ -5,6 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.CutSearch;
 import io.kagami.mirror.core.CutSearch.Step;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
+import io.kagami.mirror.core.StartOffsets;
 import io.kagami.mirror.core.TailSearch;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -13,18 +14,20 @@ import io.kagami.mirror.source.BatchProbe.Outcome;
 import io.kagami.mirror.source.OffsetLookup;
 import io.kagami.mirror.source.OffsetLookup.Request;
 import io.kagami.mirror.source.OffsetLookup.Response;
+import io.kagami.mirror.source.SourceCluster;
 import java.util.function.Consumer;
 
 /** Finds the offset up to which a destination log equals the source's. It changes nothing. Used on the mirror's loop only. */
 final class DivergenceFinder {
     private final MirrorContext mirror;
+    private final SourceCluster source;
     private final OffsetLookup lookups;
     private final BatchProbe probe;
 
     /** The result of a search. */
     sealed interface Found {
         /**
-         * @param common the logs are equal below this offset
+         * @param common the logs are equal below this offset, which can lie below the destination's log start
          * @param end the log end offset after truncating to {@code common}; lower if that lies inside a batch
          * @param sourceStart the source's log start offset
          */
@@ -45,9 +48,10 @@ final class DivergenceFinder {
             boolean epochsCompared,
             Consumer<Found> then) {}
 
-    DivergenceFinder(MirrorContext mirror, OffsetLookup lookups, BatchProbe probe) {
+    DivergenceFinder(MirrorContext mirror, SourceCluster source, BatchProbe probe) {
         this.mirror = mirror;
-        this.lookups = lookups;
+        this.source = source;
+        this.lookups = source.offsets();
         this.probe = probe;
     }
 
@@ -57,7 +61,11 @@ final class DivergenceFinder {
                 new CutSearch.Local(at.startOffset(), at.endOffset(), at.lastBatchEpoch(), epoch -> mirror.local()
                         .endOfEpoch(id, epoch)
                         .map(end -> new EpochAnswer(end.epoch(), end.endOffset())));
-        step(id, local, CutSearch.begin(local, bound), then);
+        // The end of the source's current epoch is its log end offset.
+        Step first = at.startOffset() == at.endOffset() && at.lastBatchEpoch() < 0 && bound >= at.endOffset()
+                ? new Step.Ask(source.leader(id.topic(), id.partition()).epoch(), at.endOffset())
+                : CutSearch.begin(local, bound);
+        step(id, local, first, then);
     }
 
     private void step(MirrorPartition id, CutSearch.Local local, Step step, Consumer<Found> then) {
@@ -138,6 +146,14 @@ final class DivergenceFinder {
 
     private void finish(
             MirrorPartition id, CutSearch.Local local, long common, long sourceStart, Consumer<Found> then) {
+        if (common < local.start()) {
+            long leftOut = StartOffsets.of(mirror.cluster().configs(id.topic()))
+                    .leftOut(id.partition())
+                    .endOffset();
+            long end = Math.max(common, Math.min(local.start(), Math.max(sourceStart, leftOut)));
+            then.accept(new Found.Point(end, end, sourceStart));
+            return;
+        }
         if (common >= local.end()) {
             then.accept(new Found.Point(common, common, sourceStart));
             return;

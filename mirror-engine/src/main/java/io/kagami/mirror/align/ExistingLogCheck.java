@@ -83,7 +83,7 @@ final class ExistingLogCheck {
         divergence.find(id, at, bound.get().endOffset(), found -> {
             if (found instanceof Found.Point point) {
                 boolean gap = point.sourceStart() > at.endOffset();
-                long from = gap ? at.startOffset() : point.end();
+                long from = gap ? at.startOffset() : Math.max(at.startOffset(), point.end());
                 if (from < at.endOffset() && !permits.contains(Permit.TRUNCATE_LOCAL)) {
                     onlyMarks(mirror, id, at, point, bound.get(), only -> {
                         if (only && !gap) {
@@ -117,7 +117,7 @@ final class ExistingLogCheck {
             Found.Point point,
             LastPosition bound,
             Consumer<Boolean> then) {
-        if (point.common() != bound.endOffset()) {
+        if (point.common() != bound.endOffset() || point.common() < at.startOffset()) {
             then.accept(false);
             return;
         }

@@ -32,7 +32,7 @@ public final class CutSearch {
         /** Ask the source for the end of the epoch; nothing from {@code cut} on is common. */
         record Ask(int epoch, long cut) implements Step {}
 
-        /** Everything below the offset is common. */
+        /** Everything below the offset is common. It lies below the log start if the logs diverge in records that are deleted here. */
         record Cut(long offset) implements Step {}
 
         /** No Kafka leader answers like this. */
@@ -41,8 +41,11 @@ public final class CutSearch {
 
     /** @param bound offset from which on nothing is taken for common, whatever the epochs say */
     public static Step begin(Local local, long bound) {
-        long cut = Math.max(local.start(), Math.min(bound, local.end()));
-        if (cut == local.start() || local.lastEpoch() < 0) {
+        long cut = Math.min(bound, local.end());
+        if (cut == local.start() && cut == local.end() && local.lastEpoch() >= 0) {
+            return new Step.Ask(local.lastEpoch(), cut);
+        }
+        if (cut <= local.start() || local.lastEpoch() < 0) {
             return new Step.Cut(cut);
         }
         int epoch = local.lastEpoch();
@@ -69,13 +72,17 @@ public final class CutSearch {
             return new Step.Lie("the source responded to a request for the end offset of epoch " + asked.epoch()
                     + " with the larger epoch " + answer.epoch());
         }
+        if (local.lastEpoch() < 0) {
+            // An empty log without epochs: a shorter source has diverged at an unknown offset.
+            return new Step.Cut(answer.endOffset() < asked.cut() ? 0 : asked.cut());
+        }
         if (answer.epoch() == asked.epoch()) {
-            return at(local, Math.min(asked.cut(), answer.endOffset()));
+            return new Step.Cut(Math.min(asked.cut(), answer.endOffset()));
         }
         Optional<EpochAnswer> ours = local.history().floor(answer.epoch());
         if (ours.isPresent() && ours.get().epoch() == answer.epoch()) {
             long end = Math.min(answer.endOffset(), ours.get().endOffset());
-            return at(local, Math.min(asked.cut(), end));
+            return new Step.Cut(Math.min(asked.cut(), end));
         }
         return lower(local, asked, ours);
     }
@@ -92,9 +99,5 @@ public final class CutSearch {
             return new Step.Cut(asked.cut()); // older than all epochs
         }
         return new Step.Ask(ours.get().epoch(), ours.get().endOffset());
-    }
-
-    private static Step at(Local local, long cut) {
-        return new Step.Cut(Math.max(local.start(), cut));
     }
 }

@@ -2,8 +2,10 @@ package io.kagami.sim.mirror.swarm;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.mirror.core.ConfigRules;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
@@ -293,6 +295,9 @@ final class MirrorSwarm {
             for (int number = 0; number < topic.partitions(); number++) {
                 String name = topic.name() + "-" + number;
                 PartitionState state = world.state(topic.name(), number);
+                if (awaitsBrokenNode(topic, number, state)) {
+                    continue;
+                }
                 // A pause does not hide a failure that only a stop can end.
                 boolean orphaned =
                         topic.mirrored() && !hasSource(topic) && state != null && state.phase() == Phase.FAILED;
@@ -310,6 +315,20 @@ final class MirrorSwarm {
             }
         }
         return problems;
+    }
+
+    /** The recovery from an unclean election on the source waits for all replicas. */
+    private boolean awaitsBrokenNode(TopicImage topic, int number, PartitionState state) {
+        return broken != null
+                && state != null
+                && topic.partition(number).replicas().contains(broken.id())
+                && (state.phase() == Phase.ULE_RECOVERY
+                        || (Lifecycle.afterUnclean(state)
+                                && ConfigRules.followsUncleanElection(topic.configs())
+                                && !world.auditor
+                                        .stores()
+                                        .ledger(topic.id(), number)
+                                        .isEmpty()));
     }
 
     private boolean hasSource(TopicImage topic) {

@@ -1,0 +1,108 @@
+package io.kagami.sim.mirror;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
+import io.kagami.sim.Simulation;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** The logs diverge in records that the destination's retention has deleted. The source's new records at those offsets must be copied. */
+@Simulation
+class DeletedDivergenceTest extends PartitionScenarios {
+    @Test
+    void anEmptyLogFollowsAnUncleanElection() {
+        simulate(() -> {
+            mirrorUntilExpired();
+            world.allowTruncation("t0");
+            ok(world.operator.pause("t0"));
+            electAt(4);
+            ok(world.operator.resume("t0"));
+            world.await("the truncation", () -> copy().end() < 6);
+            assertCopiedFrom(4);
+        });
+    }
+
+    @Test
+    void aRecoverComparesAnEmptyLog() {
+        simulate(() -> {
+            mirrorUntilExpired();
+            electAt(4);
+            awaitPermanentFailure();
+            append(5);
+            ok(world.operator.recover("t0", Permit.TRUNCATE_LOCAL));
+            assertCopiedFrom(4);
+            assertThat(world.ledger()).extracting(LedgerEntry::firstOffset).containsExactly(4L);
+        });
+    }
+
+    @Test
+    void aTruncationReachesBelowTheLogStart() {
+        simulate(() -> {
+            mirrorUntilExpired();
+            world.allowTruncation("t0");
+            append(1);
+            world.await("the batch", () -> copy().end() == 7);
+            electAt(4);
+            assertCopiedFrom(4);
+        });
+    }
+
+    @Test
+    void aStartCopiesTheOffsetsOfDeletedLocalRecords() {
+        simulate(() -> {
+            mirrorUntilExpired();
+            ok(world.operator.stop("t0"));
+            world.applications.produce("t0", 0);
+            world.await("the deletion", () -> copy().start() == 8);
+            ok(world.operator.start("t0"));
+            assertCopiedFrom(6);
+        });
+    }
+
+    @Test
+    void aRecoverWithoutATruncationWaitsOnlyForTheIsr() {
+        simulate(1, 3, () -> {
+            mirror(2);
+            world.allowTruncation("t0");
+            world.failOver("t0", 0);
+            Stops.failAll(world);
+            ok(world.operator.recover("t0"));
+            world.awaitPhase("t0", Phase.MIRRORING);
+        });
+    }
+
+    @Override
+    void simulate(Runnable scenario) {
+        settings.put("log.retention.check.interval.ms", "1000");
+        super.simulate(scenario);
+    }
+
+    private void mirrorUntilExpired() {
+        world.source.configs.put("t0", Map.of("retention.ms", "10000"));
+        create(1);
+        append(6);
+        world.startMirror();
+        world.await("the deletion", () -> copy() != null && copy().start() == 6);
+    }
+
+    private void append(int batches) {
+        for (int batch = 0; batch < batches; batch++) {
+            source.appendBatch(1, 20);
+        }
+    }
+
+    private void electAt(long offset) {
+        source.truncate(offset);
+        world.source.elect(source);
+    }
+
+    private void assertCopiedFrom(long offset) {
+        append(5);
+        world.await("the new records", () -> copy().end() == source.end);
+        assertThat(copy().start()).isEqualTo(offset);
+    }
+}
