@@ -144,7 +144,7 @@ class LateStartTest extends PartitionScenarios {
         simulate(() -> {
             prepare("latest");
             world.configs.remove("topics.include");
-            startMirrorForCommands();
+            world.startMirror();
             world.source.refused = Errors.OFFSET_NOT_AVAILABLE;
             MirrorResponse refused = world.operator.start("t0");
             assertThat(errorOf(refused)).isNotZero();

@@ -44,12 +44,6 @@ abstract class PartitionScenarios {
         world.awaitEqual();
     }
 
-    /** Creates the mirror and lets its coordinator load, because until then a single node refuses commands with a retriable error. */
-    void startMirrorForCommands() {
-        world.startMirror();
-        world.run(1000);
-    }
-
     void produce(int batches) {
         world.source.produce(source, batches);
     }

@@ -250,7 +250,7 @@ class RetentionSyncTest extends PartitionScenarios {
             world.configs.remove("topics.include");
             world.source.configsError = Errors.TOPIC_AUTHORIZATION_FAILED;
             create(1);
-            startMirrorForCommands();
+            world.startMirror();
             assertThat(message(ok(world.operator.start("t0")))).contains("DESCRIBE_CONFIGS");
             assertThat(deletesOldRecord()).isFalse();
             deleteAllOnSource();

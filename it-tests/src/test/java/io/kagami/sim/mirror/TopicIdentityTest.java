@@ -58,7 +58,7 @@ class TopicIdentityTest extends PartitionScenarios {
     void patternsSkipTheStoppedTopicsOfAnyMirrorAndFailIfNothingMatches() {
         simulate(() -> {
             ok(mirrorElsewhere("promoted-1").stop("promoted-1", Permit.FORCE));
-            startMirrorForCommands();
+            world.startMirror();
             assertThat(message(world.operator.start("promoted.*")))
                     .contains("to start a stopped topic, give its full name");
             assertThat(world.topic("promoted-1").mirror()).isEqualTo("n");
@@ -78,7 +78,7 @@ class TopicIdentityTest extends PartitionScenarios {
             world.source.create("secret-1", 1);
             world.applications.admin.createTopic("other", 1, 1, Map.of());
             mirrorElsewhere("theirs");
-            startMirrorForCommands();
+            world.startMirror();
 
             MirrorResponse anotherId = world.operator.start("other");
             assertThat(errorOf(anotherId)).isEqualTo(Errors.INCONSISTENT_TOPIC_ID.code());

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Calls a mirror's coordinator wherever it is, and waits for a successor if it has failed. Thread-safe. */
+/** Calls a mirror's coordinator wherever it is, and waits while it loads, or for a successor if it has failed. Thread-safe. */
 final class CoordinatorLink {
     /** Covers a broker session and an election, and ends before the CLI's request timeout. */
     private static final long PATIENCE_MS = 20_000;
@@ -38,10 +38,6 @@ final class CoordinatorLink {
     }
 
     <T> CompletionStage<T> call(long timeoutMs, boolean repeatable, Function<MirrorPeer, CompletionStage<T>> work) {
-        Leadership nodes = mirror.leadership();
-        if (nodes.singleNode()) {
-            return work.apply(peers.on(nodes.self(), mirror.name(), timeoutMs));
-        }
         Call<T> call = new Call<>(work, timeoutMs, repeatable, new CompletableFuture<>());
         requests.add(call.response());
         mirror.executor().post(() -> {
