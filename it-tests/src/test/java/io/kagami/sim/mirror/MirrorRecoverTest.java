@@ -11,8 +11,11 @@ import io.kagami.sim.Simulation;
 import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Drive;
+import io.kagami.sim.world.Node;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -142,6 +145,33 @@ class MirrorRecoverTest {
             world.run(10_000);
             world.assertEqual();
             assertThat(truncations(world)).isEqualTo(recopies);
+        });
+    }
+
+    /** With one replica, the node that has the states can store them while the metadata quorum is lost. */
+    @Test
+    void anAcceptedEpochJumpSurvivesAFailedBump() {
+        Map<String, String> settings = Map.of(
+                "default.replication.factor", "1",
+                "mirror.state.topic.replication.factor", "1",
+                "mirror.state.topic.num.partitions", "1");
+        simulate(1, 3, settings, world -> {
+            mirrorOneTopic(world);
+            Stops.failAll(world);
+            world.source.intercept =
+                    (request, response) -> request instanceof OffsetForLeaderEpochRequestData ? null : response;
+            world.operator.async(() -> world.operator.recover("t0"));
+            world.awaitPhase("t0", Phase.LOG_ALIGNMENT);
+            Node survivor = world.leader("__mirror_state", 0);
+            world.world.nodes().stream().filter(node -> node != survivor).forEach(node -> world.kill(node, false));
+            world.run(5000);
+            world.source.intercept = (request, response) -> response;
+            world.source.disconnectAll();
+            world.await("the fencing", () -> world.states("t0").stream()
+                    .anyMatch(state -> state.phase() == Phase.EPOCH_FENCING));
+            world.run(20_000);
+            world.restartAll();
+            world.awaitEqual();
         });
     }
 }

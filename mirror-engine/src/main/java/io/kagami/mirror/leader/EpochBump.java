@@ -16,6 +16,7 @@ import java.util.Optional;
 final class EpochBump {
     private static final long LOCAL_WAIT_MS = 200;
     private static final long SOURCE_WAIT_MS = 1_000;
+    private static final long RETRY_MS = 1_000;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -69,8 +70,16 @@ final class EpochBump {
                     }
                 },
                 failure -> {
-                    if (part.action() == action) {
-                        String text = "bumping the leader epoch failed: " + Texts.reason(failure);
+                    if (part.action() != action) {
+                        return;
+                    }
+                    String text = "bumping the leader epoch failed: " + Texts.reason(failure);
+                    if (Lifecycle.acceptsEpochJump(part.state())) {
+                        // A retry by way of FAILED would align again, and fail on the jump that the command has
+                        // accepted.
+                        part.note(text);
+                        mirror.executor().after(RETRY_MS, () -> raise(action, raised));
+                    } else {
                         boolean storage = Causes.of(failure) instanceof StorageFault;
                         part.failed(storage ? Failure.storage(text) : Failure.retryable(text));
                     }
