@@ -4,7 +4,6 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.Stall;
-import io.kagami.mirror.core.StopFigures;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -48,7 +47,7 @@ final class DrainRun {
             List<String> drained,
             Map<String, String> refused,
             Set<String> sourceTopics,
-            Map<MirrorPartition, StopFigures> confirmed,
+            Map<MirrorPartition, Drain> confirmed,
             StatusSnapshot statuses) {}
 
     private final MirrorContext mirror;
@@ -289,13 +288,11 @@ final class DrainRun {
         finished = true;
         Map<String, String> refused = new TreeMap<>();
         names().forEach(topic -> refused.put(topic, status(topic) + fullDisks(topic)));
-        Map<MirrorPartition, StopFigures> confirmed = new HashMap<>();
+        Map<MirrorPartition, Drain> confirmed = new HashMap<>();
         for (String topic : drained) {
             refused.remove(topic);
             for (PartitionStatus part : statuses.of(topic)) {
-                Drain proof = partitions.get(part.id());
-                long atMs = mirror.executor().nowMs() - (mirror.executor().elapsedMs() - proof.measuredAtMs());
-                confirmed.put(part.id(), new StopFigures(proof.sourceEnd(), atMs, atMs, -1, false));
+                confirmed.put(part.id(), partitions.get(part.id()));
             }
         }
         done.accept(new Result(drained, refused, sourceTopics, confirmed, statuses));

@@ -4,6 +4,7 @@ import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Receipt;
@@ -55,7 +56,7 @@ final class Receipts {
     private final Map<String, Receipt> latest = new HashMap<>();
     private final Set<Key> inWork = new HashSet<>();
     /** What drains have confirmed with the source, until the receipt uses it. */
-    private final Map<MirrorPartition, StopFigures> drained = new HashMap<>();
+    private final Map<MirrorPartition, Drain> drained = new HashMap<>();
 
     /** At most one for each topic. They wait here, because the ledger keeps the JSON of every receipt that it has yet to write. */
     private final Queue<Draft> queued = new ArrayDeque<>();
@@ -113,7 +114,7 @@ final class Receipts {
         return mirror.partitionsOf(topic).stream().allMatch(mirror.leadership()::released);
     }
 
-    void onDrained(Map<MirrorPartition, StopFigures> confirmed) {
+    void onDrained(Map<MirrorPartition, Drain> confirmed) {
         drained.putAll(confirmed);
     }
 
@@ -147,9 +148,9 @@ final class Receipts {
         Map<MirrorPartition, StopFigures> figures = new HashMap<>();
         List<StopReport> unconfirmed = new ArrayList<>();
         for (StopReport report : reports) {
-            StopFigures confirmed = drained.remove(report.id());
+            Drain confirmed = drained.remove(report.id());
             if (confirmed != null && topic.permits().contains(Permit.DRAIN)) {
-                figures.put(report.id(), confirmed);
+                figures.put(report.id(), figures(confirmed, report.position()));
             } else {
                 figures.put(report.id(), report.before().figures());
                 unconfirmed.add(report);
@@ -163,6 +164,16 @@ final class Receipts {
                 writeQueued();
             });
         });
+    }
+
+    /** The stop happened between the drain's last measurement and now. If the leader's clock contradicts that, the measurement gets the largest possible age. */
+    private StopFigures figures(Drain proof, LastPosition stop) {
+        long nowMs = mirror.executor().nowMs();
+        long ageMs = mirror.executor().elapsedMs() - proof.measuredAtMs();
+        long stoppedAtMs = stop == null ? nowMs : stop.stoppedAtMs();
+        boolean plausible = stoppedAtMs >= nowMs - ageMs && stoppedAtMs <= nowMs;
+        long measuredAtMs = (plausible ? nowMs : stoppedAtMs) - ageMs;
+        return new StopFigures(proof.sourceEnd(), measuredAtMs, measuredAtMs, -1, false);
     }
 
     private static ReceiptGroups groups(List<Row> offsets) {

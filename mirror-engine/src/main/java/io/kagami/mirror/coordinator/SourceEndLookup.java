@@ -111,12 +111,13 @@ final class SourceEndLookup {
     }
 
     private StopFigures figures(StopReport part, LastPosition destination, long sourceEnd) {
-        long nowMs = mirror.executor().nowMs();
+        // The leader has dated the stop by its own clock, so this node's clock cannot say that this is later.
+        long afterStopMs = destination.stoppedAtMs() + 1;
         return new StopFigures(
                 sourceEnd,
-                nowMs,
+                afterStopMs,
                 sourceEnd == destination.endOffset()
-                        ? nowMs
+                        ? afterStopMs
                         : part.before().figures().hadAllAtMs(),
                 part.before().figures().bytesPerOffset(),
                 false);
