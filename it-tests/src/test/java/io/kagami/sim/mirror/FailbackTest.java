@@ -57,8 +57,12 @@ class FailbackTest {
 
         /** The source reports where its own mirror of the destination stopped, and its truncations since the destination's stop. */
         void sourceRemembers(long position, long... truncations) {
+            skewedSourceRemembers(0, position, truncations);
+        }
+
+        void skewedSourceRemembers(long sourceClockMs, long position, long... truncations) {
             Uuid id = world.topic("t0").id();
-            long nowMs = world.source.env.wallMs();
+            long nowMs = world.source.env.wallMs() + sourceClockMs;
             world.source.mirrors = request -> {
                 boolean wanted = request.topicIds().contains(id)
                         && world.auditor.image().clusterId().equals(request.sourceClusterId());
@@ -211,6 +215,21 @@ class FailbackTest {
             logs.failBack(Permit.TRUNCATE_LOCAL);
             logs.assertTruncatedOnce(base);
             logs.assertRewound(base + 1, base);
+        });
+    }
+
+    /** The truncation seems older than the stop and does not lower the position, and the leader epochs are equal. */
+    @Test
+    void aTruncationOnASourceWhoseClockIsBehindIsFoundByComparingBatches() {
+        simulate(world -> {
+            Diverged logs = Diverged.in(world);
+            long base = logs.lastCommonBatch();
+            logs.source.crash(logs.source.history.tailMap(base).size());
+            logs.source.appendBatch(6, 20);
+            logs.skewedSourceRemembers(-3_600_000, 0, base);
+            logs.assertRefused(base);
+            logs.failBack(Permit.TRUNCATE_LOCAL);
+            logs.assertTruncatedOnce(base);
         });
     }
 

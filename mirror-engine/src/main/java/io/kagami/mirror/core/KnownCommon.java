@@ -20,7 +20,10 @@ public final class KnownCommon {
         public static final Memory NONE = new Memory(Optional.empty(), Cuts.NONE);
     }
 
-    /** Empty when neither ever mirrored from the other. Times of both clusters are compared: their clocks may differ by less than a run of a mirror takes. */
+    /**
+     * Empty when neither ever mirrored from the other. A stop and a cut are ordered by the clocks of two clusters, so the result is only where the
+     * comparison of epochs and batches begins. That comparison lowers a result that is too high, and one that is too low needs a permit to truncate.
+     */
     public static Optional<LastPosition> of(Memory here, Memory there) {
         Optional<LastPosition> ours = here.stopped().map(at -> since(at, there.cuts()));
         Optional<LastPosition> theirs = there.stopped().map(at -> since(at, here.cuts()));
