@@ -7,6 +7,7 @@ import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Permit;
 import io.kagami.sim.Simulation;
+import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -218,6 +219,50 @@ class CompactionGapTest extends PartitionScenarios {
             world.run(3 * TOMBSTONE_MS);
             assertThat(copy().end()).isPositive().isLessThan(source.end);
             assertThat(world.ledger()).isEmpty();
+        });
+    }
+
+    @Test
+    void aClockThatIsSetBackHidesNoGap() {
+        simulate(() -> {
+            begin();
+            world.world.node(1).machine().setClock(-3_600_000);
+            sourceOutage();
+            assertGaps(1);
+            world.kill(world.world.node(1), false);
+            produce(2);
+            world.run(LONGER_MS);
+            world.restartAll();
+            assertGaps(2);
+        });
+    }
+
+    @Test
+    void aClockThatWasCorrectedCausesNoGap() {
+        simulate(() -> {
+            world.world.node(1).machine().setClock(3_600_000);
+            begin();
+            world.world.node(1).machine().setClock(0);
+            world.run(3000);
+            world.kill(world.world.node(1), false);
+            produce(2);
+            world.restartAll();
+            assertGaps(0);
+        });
+    }
+
+    @Test
+    void aLeaderWhoseClockIsFarBehindItsPredecessorsReportsAGap() {
+        simulate(1, 3, () -> {
+            begin();
+            Node former = world.leader("t0", 0);
+            world.world.nodes().forEach(node -> node.machine().setClock(node == former ? 0 : -3_600_000));
+            world.source.stopAll();
+            world.failOver("t0", 0);
+            world.run(LONGER_MS);
+            world.source.startAll();
+            produce(5);
+            world.await("the gap", () -> !gaps().isEmpty());
         });
     }
 }

@@ -52,7 +52,7 @@ final class Discovery {
     private final ExcludedTopics exclusion;
 
     private final UnmirroredTopics unmirrored;
-    /** Topics that were absent or had lost partitions in the last refresh, and since when. */
+    /** Topics that were absent or had lost partitions in the last refresh, and since when by the monotonic clock. */
     private final Map<String, Long> missing = new HashMap<>();
 
     private MirrorExecutor.Cancel timer = () -> {};
@@ -330,15 +330,16 @@ final class Discovery {
     private void onSuspicion(String topic, int first, Map<String, Long> stillMissing, String text) {
         Long since = missing.get(topic);
         if (since == null) {
-            stillMissing.put(topic, mirror.executor().nowMs());
+            stillMissing.put(topic, mirror.executor().elapsedMs());
             return;
         }
         stillMissing.put(topic, since);
         // A broker with stale metadata may omit partitions that their leaders still serve.
         leaders.statuses(List.of(topic), statuses -> {
+            long sinceMs = mirror.executor().nowMs() - (mirror.executor().elapsedMs() - since);
             if (statuses.all()
                     .noneMatch(part -> part.id().partition() >= first
-                            && (part.isUnknown() || part.fetch().servedAtMs() > since))) {
+                            && (part.isUnknown() || part.fetch().servedAtMs() > sinceMs))) {
                 leaders.fail(topic, first, text);
             }
         });

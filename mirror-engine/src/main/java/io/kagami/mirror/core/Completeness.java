@@ -8,13 +8,6 @@ package io.kagami.mirror.core;
  * @param suspect tombstones may have been missed before; only a copy that begins with an empty log ends that
  */
 public record Completeness(long atMs, boolean suspect) {
-    public static final Completeness UNKNOWN = new Completeness(0, false);
-
-    /** Later knowledge; an earlier time changes nothing. */
-    public Completeness at(long ms) {
-        return ms <= atMs ? this : new Completeness(ms, suspect);
-    }
-
     /** Whether tombstones may be missing in what is copied now. */
     public boolean gap(long nowMs, long deleteRetentionMs) {
         return atMs > 0 && nowMs - atMs > deleteRetentionMs;

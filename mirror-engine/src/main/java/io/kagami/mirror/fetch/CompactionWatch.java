@@ -36,7 +36,9 @@ final class CompactionWatch {
     /** What is known about missed tombstones in one partition. */
     static final class State {
         /** When the partition was last complete, unless it has caught up since. */
-        private Completeness complete = Completeness.UNKNOWN;
+        private Moment completeAt = Moment.NEVER;
+        /** See {@link Completeness#suspect}. */
+        private boolean suspect;
         /** The time that was last stored. */
         private long storedMs;
         /** Whether a response was checked for a gap since the partition was assigned to its fetcher. */
@@ -47,7 +49,7 @@ final class CompactionWatch {
         private boolean firstCopy;
 
         boolean suspect() {
-            return complete.suspect();
+            return suspect;
         }
 
         void onUnassigned() {
@@ -55,16 +57,16 @@ final class CompactionWatch {
         }
 
         /** A first copy may take any time: only periods without fetching count as a gap. */
-        void onFetched(boolean caughtUp, long atMs) {
+        void onFetched(boolean caughtUp, Moment at) {
             firstCopy &= !caughtUp;
             if (firstCopy) {
-                complete = complete.at(atMs);
+                completeAt = completeAt.max(at);
             }
         }
 
-        void completeAtIfUnknown(long atMs) {
-            if (complete.atMs() == 0) {
-                complete = complete.at(atMs);
+        void completeAtIfUnknown(Moment at) {
+            if (!completeAt.isKnown()) {
+                completeAt = at;
             }
         }
     }
@@ -80,19 +82,28 @@ final class CompactionWatch {
 
     /** Loads the partition's stored time. */
     void begin(PartitionFetch part) {
-        mirror.synced()
-                .last(mirror.name(), key(part))
-                .ifPresent(number -> part.compaction().complete = Completeness.of(number));
+        mirror.synced().last(mirror.name(), key(part)).ifPresent(number -> {
+            Completeness stored = Completeness.of(number);
+            part.compaction().completeAt = Moment.stored(stored.atMs(), mirror.executor());
+            part.compaction().suspect = stored.suspect();
+        });
+    }
+
+    /** By the wall clock as it is set now. */
+    private Completeness completeness(PartitionFetch part) {
+        Moment at = part.compaction().completeAt.max(part.caughtUpAt());
+        return new Completeness(Math.max(0, at.earliestMs(mirror.executor())), part.compaction().suspect);
     }
 
     /**
      * Returns true if the batches must be fetched again after a ledger entry is written.
      *
-     * @param previousResponseAtMs time of the previous response on this connection, or -1
+     * @param previousResponseAt time of the previous response on this connection
      */
-    boolean holdsBack(PartitionFetch part, Position at, long previousResponseAtMs) {
-        long nowMs = mirror.executor().nowMs();
-        boolean continuous = part.compaction().gapChecked && nowMs - previousResponseAtMs < PAUSE_MS;
+    boolean holdsBack(PartitionFetch part, Position at, Moment previousResponseAt) {
+        Moment now = Moment.now(mirror.executor());
+        boolean continuous = part.compaction().gapChecked
+                && now.wallMs() - previousResponseAt.earliestMs(mirror.executor()) < PAUSE_MS;
         if (continuous || !mirror.compacted(part.id().topic())) {
             return false;
         }
@@ -100,20 +111,21 @@ final class CompactionWatch {
         boolean written = part.compaction().gapWritten;
         part.compaction().gapWritten = false; // applies to one response only
         if (at.startOffset() == at.endOffset()) {
-            part.compaction().complete = new Completeness(nowMs, false); // an empty log has no stale keys
+            part.compaction().completeAt = now;
+            part.compaction().suspect = false; // an empty log has no stale keys
             part.compaction().firstCopy = true;
-            store(Map.of(part, part.compaction().complete));
+            store(Map.of(part, completeness(part)));
             return false;
         }
-        Completeness since = part.compaction().complete.at(part.caughtUpAt().wallMs());
+        Completeness since = completeness(part);
         if (since.atMs() == 0) {
-            part.compaction().complete = since.at(nowMs);
+            part.compaction().completeAt = now;
             return false;
         }
-        if (written || !since.gap(nowMs, retentionMs(part))) {
+        if (written || !since.gap(now.wallMs(), retentionMs(part))) {
             return false; // refetching may outlast the retention, but is no new gap
         }
-        declare(part, at, since, nowMs);
+        declare(part, at, since, now);
         return true;
     }
 
@@ -125,11 +137,10 @@ final class CompactionWatch {
         return value == null ? Long.MAX_VALUE : Long.parseLong(value.trim());
     }
 
-    private void declare(PartitionFetch part, Position at, Completeness since, long nowMs) {
+    private void declare(PartitionFetch part, Position at, Completeness since, Moment now) {
         long action = part.owner().action();
-        Completeness now = new Completeness(nowMs, true);
         LedgerEntry entry = new LedgerEntry(
-                nowMs,
+                now.wallMs(),
                 mirror.name(),
                 part.id().topic(),
                 part.id().topicId(),
@@ -146,9 +157,12 @@ final class CompactionWatch {
         part.assignment().suspend();
         fetchers.detach(part);
         mirror.onLoop(
-                mirror.ledger().add(entry).thenCompose(written -> put(Map.of(part, now))),
+                mirror.ledger()
+                        .add(entry)
+                        .thenCompose(written -> put(Map.of(part, new Completeness(now.wallMs(), true)))),
                 stored -> {
-                    part.compaction().complete = now;
+                    part.compaction().completeAt = now;
+                    part.compaction().suspect = true;
                     part.compaction().gapWritten = true;
                     part.assignment().resume();
                     LOG.atWarn()
@@ -171,15 +185,14 @@ final class CompactionWatch {
                 });
     }
 
-    /** Stores the times that have advanced significantly. Called at each metadata refresh. */
+    /** Stores the times that have changed significantly, also because the clock was set back. Called at each metadata refresh. */
     void store(Collection<PartitionFetch> parts) {
         Map<PartitionFetch, Completeness> changed = new HashMap<>();
         for (PartitionFetch part : parts) {
             if (part.compaction().gapChecked && mirror.compacted(part.id().topic())) {
                 part.recordIdleProgress();
-                Completeness now =
-                        part.compaction().complete.at(part.caughtUpAt().wallMs());
-                if (now.atMs() - part.compaction().storedMs > retentionMs(part) / STALE_PART) {
+                Completeness now = completeness(part);
+                if (Math.abs(now.atMs() - part.compaction().storedMs) > retentionMs(part) / STALE_PART) {
                     changed.put(part, now);
                 }
             }

@@ -143,7 +143,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             return;
         }
         Position at = local.get();
-        if (compaction.holdsBack(part, at, from.previousResponseAtMs())) {
+        if (compaction.holdsBack(part, at, from.previousResponseAt())) {
             return;
         }
         boolean empty = at.startOffset() == at.endOffset() && !part.isWriting();

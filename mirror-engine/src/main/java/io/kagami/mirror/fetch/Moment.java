@@ -17,6 +17,11 @@ record Moment(long wallMs, long elapsedMs) {
         return new Moment(clock.nowMs(), clock.elapsedMs());
     }
 
+    /** A stored time, perhaps of another node. One in the future shows by how much a clock is wrong at least, and counts as that old. */
+    static Moment stored(long wallMs, MirrorExecutor clock) {
+        return wallMs <= 0 ? NEVER : new Moment(wallMs, clock.elapsedMs() - Math.abs(clock.nowMs() - wallMs));
+    }
+
     boolean isKnown() {
         return elapsedMs != NEVER.elapsedMs;
     }
@@ -36,5 +41,10 @@ record Moment(long wallMs, long elapsedMs) {
         }
         long adjustedMs = clock.nowMs() - ageMs(clock);
         return Math.abs(adjustedMs - wallMs) <= ROUNDING_MS ? wallMs : adjustedMs;
+    }
+
+    /** As {@link #adjustedMs}, but a forward jump counts as time that has passed: the monotonic clock stands still while the machine is suspended. */
+    long earliestMs(MirrorExecutor clock) {
+        return Math.min(wallMs, adjustedMs(clock));
     }
 }

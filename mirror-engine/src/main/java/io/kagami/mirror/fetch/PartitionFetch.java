@@ -249,7 +249,7 @@ public final class PartitionFetch {
     void recordIdleProgress() {
         if (isAssigned() && assignment.responded()) {
             Moment at = lastMeasuredAt();
-            compaction.onFetched(checkCaughtUp(mirroredEnd(), at), at.wallMs());
+            compaction.onFetched(checkCaughtUp(mirroredEnd(), at), at);
         }
     }
 
@@ -292,7 +292,7 @@ public final class PartitionFetch {
 
     /** The log was last mirrored at this time, which bounds how long it may have missed tombstones. */
     public void onEarlierStop(long stoppedAtMs) {
-        compaction.completeAtIfUnknown(stoppedAtMs);
+        compaction.completeAtIfUnknown(Moment.stored(stoppedAtMs, mirror.executor()));
     }
 
     /** An idle partition is omitted from the responses of its session, so the session's last response is its measurement. */
@@ -336,7 +336,9 @@ public final class PartitionFetch {
                 caughtUpAtMs(),
                 mirroredBytes,
                 assignment.responded(),
-                isAssigned() && assignment.leaderErrors() == 0 ? fetcher().respondedAtMs() : -1,
+                isAssigned() && assignment.leaderErrors() == 0
+                        ? fetcher().respondedAt().adjustedMs(mirror.executor())
+                        : -1,
                 isAssigned() ? fetcher().slowedBy() : null);
     }
 

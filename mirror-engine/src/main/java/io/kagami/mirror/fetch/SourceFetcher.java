@@ -101,8 +101,8 @@ final class SourceFetcher implements CatchUp.Owner {
     private Moment requestedAt = Moment.NEVER;
     private boolean throttled;
 
-    private long respondedAtMs = -1;
-    private long previousResponseAtMs = -1;
+    private Moment respondedAt = Moment.NEVER;
+    private Moment previousResponseAt = Moment.NEVER;
     private boolean closed;
 
     /** Handles responses and errors. */
@@ -185,14 +185,14 @@ final class SourceFetcher implements CatchUp.Owner {
         return slowedBy == null && catchUp != null ? catchUp.slowedBy() : slowedBy;
     }
 
-    /** The time of the last response; -1 before the first. */
-    long respondedAtMs() {
-        return respondedAtMs;
+    /** The time of the last response. */
+    Moment respondedAt() {
+        return respondedAt;
     }
 
     /** The time of the response before the last. */
-    long previousResponseAtMs() {
-        return previousResponseAtMs;
+    Moment previousResponseAt() {
+        return previousResponseAt;
     }
 
     /**
@@ -357,8 +357,8 @@ final class SourceFetcher implements CatchUp.Owner {
     }
 
     private void onAnyResponse() {
-        previousResponseAtMs = respondedAtMs;
-        respondedAtMs = mirror.executor().nowMs();
+        previousResponseAt = respondedAt;
+        respondedAt = Moment.now(mirror.executor());
         source.reachable();
     }
 
