@@ -96,8 +96,9 @@ public final class DiskLoop implements AutoCloseable {
     public void start(LogDirectory directories, PartitionTable table, MeterRegistry registry) {
         logs = directories;
         partitions = table;
-        CompletableFuture.runAsync(this::tick, thread).join();
-        thread.scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
+        CompletableFuture.runAsync(() -> onReport(cluster.nodeId(), findFullDisks()), thread)
+                .join();
+        thread.scheduleWithFixedDelay(this::tick, 0, TICK_MS, TimeUnit.MILLISECONDS);
         spaces.forEach((path, space) -> {
             Gauge.builder("kagami.log.directory.floor", space, each -> each.usage()
                             .floorBytes())
@@ -139,6 +140,7 @@ public final class DiskLoop implements AutoCloseable {
             if (calls != null) {
                 isrs.propose(partitions);
             }
+            maintainReserves();
         } catch (RuntimeException e) {
             LOG.error("Checking the free disk space failed; it is retried", e);
         }
@@ -154,9 +156,6 @@ public final class DiskLoop implements AutoCloseable {
             DiskSpace space = space(directory.path());
             space.refresh();
             DiskSpace.Usage usage = space.usage();
-            if (directory.trouble().isEmpty() || space.isFull()) {
-                watch.task(directory.path(), () -> ReserveFile.maintain(usage));
-            }
             track(usage);
             if (usage.level() != Level.AVAILABLE) {
                 full.add(new FullDisks.Disk(
@@ -173,6 +172,15 @@ public final class DiskLoop implements AutoCloseable {
             full.add(new FullDisks.Disk(cluster.nodeId(), description, false, false, Optional.of(Set.of())));
         }
         return full;
+    }
+
+    private void maintainReserves() {
+        for (LogDirectory.State directory : logs.states()) {
+            DiskSpace space = space(directory.path());
+            if (directory.trouble().isEmpty() || space.isFull()) {
+                watch.task(directory.path(), () -> ReserveFile.maintain(space.usage()));
+            }
+        }
     }
 
     private void track(DiskSpace.Usage usage) {
