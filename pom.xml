@@ -56,8 +56,10 @@
 
     <!-- what Chronicle Bytes needs of the JDK; bin/kagami passes the same -->
     <chronicle.jvm>--add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED</chronicle.jvm>
+    <!-- test JVMs are too short-lived to repay the optimizing compiler -->
+    <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
     <!-- a module adds its own test flags here -->
-    <test.jvm></test.jvm>
+    <module.jvm></module.jvm>
     <!-- test JVMs per module; most modules depend on the previous one, so -T alone leaves a core idle -->
     <forkCount>2</forkCount>
     <!-- the JUnit tag that the quick tier leaves out; see docs/testing.md -->
@@ -171,7 +173,7 @@
           <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.5.3</version>
           <configuration>
             <!-- seeds are fixed, so jqwik needs no database of failures, which both JVMs would write -->
-            <argLine>${chronicle.jvm} -XX:+UseSerialGC ${test.jvm} -Dio.netty.leakDetection.level=paranoid -Djqwik.database=</argLine>
+            <argLine>${chronicle.jvm} -XX:+UseSerialGC ${test.jvm} ${module.jvm} -Dio.netty.leakDetection.level=paranoid -Djqwik.database=</argLine>
             <excludedGroups>${test.excluded.tags}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>

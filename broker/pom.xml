@@ -7,6 +7,11 @@
   <name>Kagami broker</name>
   <description>Wires everything; the only module that knows all</description>
 
+  <properties>
+    <!-- many tests wait for a timeout or a disk -->
+    <forkCount>4</forkCount>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.kagami</groupId><artifactId>protocol</artifactId></dependency>
     <dependency><groupId>io.kagami</groupId><artifactId>log-storage</artifactId></dependency>

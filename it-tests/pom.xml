@@ -11,9 +11,8 @@
     <jmh.version>1.37</jmh.version>
     <bouncycastle.version>1.84</bouncycastle.version>
     <kerby.version>2.1.0</kerby.version>
-    <!-- the test JVMs mostly wait for others -->
-    <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
-    <test.forks>2</test.forks>
+    <!-- the test JVMs mostly wait for other processes -->
+    <test.forks>3</test.forks>
     <coverage.jvm></coverage.jvm>
   </properties>
 
@@ -103,7 +102,7 @@
           <runOrder>reversealphabetical</runOrder>
           <systemPropertyVariables>
             <kagami.root>${maven.multiModuleProjectDirectory}</kagami.root>
-            <!-- 11000 and 12000 -->
+            <!-- 1000 ports for each JVM, from 11000 -->
             <kagami.it.ports>1${surefire.forkNumber}000</kagami.it.ports>
             <kagami.it.dir>${project.build.directory}/it/${surefire.forkNumber}</kagami.it.dir>
           </systemPropertyVariables>
@@ -115,6 +114,7 @@
             <goals><goal>test</goal></goals>
             <configuration>
               <groups>simulation</groups>
+              <forkCount>1C</forkCount>
               <excludedGroups combine.self="override">${test.excluded.tags}</excludedGroups>
               <!-- hashCode=2 makes identity hashes constant, so that a seed replays in every JVM. -->
               <argLine>${coverage.jvm} -javaagent:${project.build.directory}/${project.build.finalName}-agent.jar
@@ -126,4 +126,12 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- its tests start whole clusters -->
+      <id>full</id>
+      <properties><test.forks>2</test.forks></properties>
+    </profile>
+  </profiles>
 </project>

@@ -12,4 +12,13 @@
     <dependency><groupId>net.openhft</groupId><artifactId>chronicle-core</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- The tests create and delete many small files, and simulate the loss of unflushed data themselves. -->
+      <id>tmpfs</id>
+      <activation><file><exists>/dev/shm</exists></file></activation>
+      <properties><module.jvm>-Djava.io.tmpdir=/dev/shm</module.jvm></properties>
+    </profile>
+  </profiles>
 </project>

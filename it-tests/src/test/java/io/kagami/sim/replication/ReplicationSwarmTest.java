@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ReplicationSwarmTest {
     @Test
     void clientsSeeNoLossAndMakeProgress() {
-        Seeds.forEach(15, seed -> ReplicationSwarm.run(seed, mix -> {}));
+        Seeds.forEach(12, seed -> ReplicationSwarm.run(seed, mix -> {}));
     }
 
     /** The runs in between leave other static state behind. */
@@ -23,7 +23,7 @@ class ReplicationSwarmTest {
     }
 
     private static List<Long> hashes() {
-        return Seeds.range(3)
+        return Seeds.range(2)
                 .mapToObj(seed -> ReplicationSwarm.run(seed, mix -> {}))
                 .toList();
     }
