@@ -40,6 +40,35 @@ class DeletedDivergenceTest extends PartitionScenarios {
     }
 
     @Test
+    void aRewriteInTheSameEpochIsNotForgottenWhenRetentionEmptiesTheLog() {
+        simulate(() -> {
+            mirrorSixBatches();
+            rewriteFrom(4);
+            awaitPermanentFailure();
+            awaitExpiry();
+            world.restartAll();
+            ok(world.operator.recover("t0"));
+            world.run(5_000);
+            awaitPermanentFailure();
+            ok(world.operator.recover("t0", Permit.TRUNCATE_LOCAL));
+            assertCopiedFrom(0);
+        });
+    }
+
+    @Test
+    void aRewriteInTheSameEpochMayReachBelowTheLogStart() {
+        simulate(() -> {
+            mirrorUntilExpired();
+            world.allowTruncation("t0");
+            append(1);
+            world.await("the batch", () -> copy().end() == 7);
+            rewriteFrom(4);
+            world.await("the truncation", () -> copy().start() < 6);
+            assertCopiedFrom(0);
+        });
+    }
+
+    @Test
     void aTruncationReachesBelowTheLogStart() {
         simulate(() -> {
             mirrorUntilExpired();
@@ -82,11 +111,26 @@ class DeletedDivergenceTest extends PartitionScenarios {
     }
 
     private void mirrorUntilExpired() {
+        mirrorSixBatches();
+        awaitExpiry();
+    }
+
+    private void awaitExpiry() {
+        world.await("the deletion", () -> copy().start() == 6);
+    }
+
+    private void rewriteFrom(long offset) {
+        world.source.nodes.get(source.leader).disconnect();
+        source.crash((int) (source.end - offset));
+        append(4);
+    }
+
+    private void mirrorSixBatches() {
         world.source.configs.put("t0", Map.of("retention.ms", "10000"));
         create(1);
         append(6);
         world.startMirror();
-        world.await("the deletion", () -> copy() != null && copy().start() == 6);
+        world.await("the batches", () -> copy() != null && copy().end() == 6);
     }
 
     private void append(int batches) {

@@ -1,5 +1,6 @@
 package io.kagami.mirror.align;
 
+import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.DivergenceFinder.Found;
@@ -62,7 +63,15 @@ public final class Alignment {
     }
 
     /** One alignment. Responses are discarded once it is no longer current. */
-    private record Run(PartitionAlignment part, Trigger why, BooleanSupplier current) {
+    private record Run(PartitionAlignment part, Trigger why, BooleanSupplier current, boolean truncated) {
+        Run(PartitionAlignment part, Trigger why, BooleanSupplier current) {
+            this(part, why, current, false);
+        }
+
+        Run afterTruncation() {
+            return new Run(part, why, current, true);
+        }
+
         boolean mirroring() {
             return why != Trigger.STATE;
         }
@@ -291,24 +300,34 @@ public final class Alignment {
     /** The epochs match, but the source may have rewritten records within an epoch. */
     private void compareRecords(Run run, int attempt) {
         findDivergence(run, Long.MAX_VALUE, attempt, (at, common) -> {
-            if (common.end() < at.endOffset()) {
-                onDiverged(run, at, common.end(), rewrote(at, common.end()));
-            } else {
+            if (common.end() >= at.endOffset()) {
                 aligned(run, at);
+            } else if (common.end() == at.startOffset()) {
+                // Every batch differs, so deleted ones may have differed too.
+                findDivergence(run, 0, attempt, (now, all) -> onDiverged(run, now, all.end(), rewrote(now, common.end())));
+            } else {
+                onDiverged(run, at, common.end(), rewrote(at, common.end()));
             }
         });
     }
 
-    /** The source may have replaced records that retention has deleted here. Continuing at the log end would skip the new ones. */
+    /**
+     * The source may have replaced records that retention has deleted here. Continuing at the log end would skip the new ones. Epochs do not show
+     * all such cases, so after a failed alignment no deleted record counts as equal.
+     */
     private void compareEmpty(Run run, int attempt) {
-        findDivergence(run, Long.MAX_VALUE, attempt, (at, common) -> {
+        PartitionState state = run.part().owner().state();
+        boolean unproven = Lifecycle.recoversFailedAlignment(state) && !run.truncated();
+        String how = unproven
+                ? "the last alignment failed, and the destination has deleted the records that could be compared"
+                : "the source has lost records that the destination has already deleted";
+        findDivergence(run, unproven ? 0 : Long.MAX_VALUE, attempt, (at, common) -> {
             if (common.end() >= at.endOffset()) {
                 aligned(run, at);
             } else if (run.mirroring() && follows(run.part())) {
                 run.part().owner().followUnclean();
             } else {
-                onDiverged(
-                        run, at, common.end(), "the source has lost records that the destination has already deleted");
+                onDiverged(run, at, common.end(), how);
             }
         });
     }
@@ -383,7 +402,7 @@ public final class Alignment {
     private void onDiverged(Run run, Position at, long common, String how) {
         PartitionAlignment part = run.part();
         if (follows(part) || permitted(part, Permit.TRUNCATE_LOCAL)) {
-            planner.truncateTail(part, run.current(), at, common, false, () -> attempt(run, 1));
+            planner.truncateTail(part, run.current(), at, common, false, () -> attempt(run.afterTruncation(), 1));
         } else {
             refuse(run, at, common, how);
         }

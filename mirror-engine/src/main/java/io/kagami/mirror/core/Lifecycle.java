@@ -348,6 +348,11 @@ public final class Lifecycle {
         return s != null && s.phase() == LOG_ALIGNMENT && (s.previous() == STOPPED || s.previous() == FAILED);
     }
 
+    /** Whether a recover command began this alignment, and the partition had failed in an earlier one. */
+    public static boolean recoversFailedAlignment(PartitionState s) {
+        return onCommand(s) && s.previous() == FAILED && s.unsettled();
+    }
+
     /**
      * Whether this alignment may be what is left of a recovery from an unclean election that failed: if so, replicas that are out of sync are
      * awaited as well.
