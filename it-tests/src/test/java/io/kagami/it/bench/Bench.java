@@ -1,5 +1,6 @@
 package io.kagami.it.bench;
 
+import java.util.Map;
 import io.kagami.it.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,8 +37,10 @@ public final class Bench {
             return;
         }
         if (!options.reportOnly()) {
-            try (KagamiServer server = KagamiServer.start(options.dir().resolve("kagami"), options, "first-start")) {
-                server.awaitClassDataArchive();
+            for (String system : options.withBaseline(List.of(Systems.KAGAMI))) {
+                try (KagamiServer server = KagamiServer.start(system, options.dir().resolve(system), options, "first-start", Map.of())) {
+                    server.awaitClassDataArchive();
+                }
             }
         }
         List<String> failures = run(options, rows);
@@ -64,7 +67,7 @@ public final class Bench {
 
     private static void measure(Row row, Lab lab, Results results, List<String> failures) throws IOException {
         for (int run = 1; run <= lab.options().runs(); run++) {
-            List<String> systems = new ArrayList<>(row.systems());
+            List<String> systems = new ArrayList<>(row.supportsBaseline() ? lab.options().withBaseline(row.systems()) : row.systems());
             systems.removeIf(system -> !lab.options().measures(system));
             // nobody always goes first
             Collections.rotate(systems, 1 - run);

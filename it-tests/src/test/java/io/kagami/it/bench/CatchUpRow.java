@@ -51,6 +51,11 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
     }
 
     @Override
+    public boolean supportsBaseline() {
+        return true;
+    }
+
+    @Override
     public boolean ofTargets() {
         return codec.equals("none") || (codec.equals("zstd") && partitions == 6);
     }
@@ -73,11 +78,11 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
                 : lab.filled(codec, partitions);
         if (lab.needsWarmUp(name())) {
             // Otherwise the first system would share its cores with the JIT compiler of the source.
-            kagami(topic, 0, lab);
+            kagami(Systems.KAGAMI, topic, 0, lab);
         }
         Machine.settle();
         return switch (system) {
-            case Systems.KAGAMI -> kagami(topic, run, lab);
+            case Systems.KAGAMI, Systems.BASELINE -> kagami(system, topic, run, lab);
             case Systems.MM2 -> mirrorMaker(topic, lab);
             case Systems.WRITE ->
                 PlainWrite.measure(
@@ -86,8 +91,8 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
         };
     }
 
-    private Map<String, Double> kagami(String topic, int run, Lab lab) throws Exception {
-        try (KagamiServer server = KagamiServer.start(lab.dir("kagami"), lab.options(), name() + "-" + run)) {
+    private Map<String, Double> kagami(String system, String topic, int run, Lab lab) throws Exception {
+        try (KagamiServer server = KagamiServer.start(system, lab.dir(system), lab.options(), name() + "-" + run, Map.of())) {
             long bytes = Directories.logBytes(lab.source().dataOf(1), topic, partitions);
             long asked = System.nanoTime();
             server.mirror(lab.sourceClient(variant == Variant.SASL_SSL), topic);

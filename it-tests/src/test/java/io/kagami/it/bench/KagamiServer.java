@@ -24,6 +24,7 @@ final class KagamiServer implements AutoCloseable {
     private static final Duration LOOK = Duration.ofMillis(2);
     private static final int FRAME_MAX = 100 << 20;
 
+    private final Path distribution;
     private final Path dir;
     private final Options options;
     private final String label;
@@ -31,7 +32,8 @@ final class KagamiServer implements AutoCloseable {
     private final int port = Ports.free();
     private Child child;
 
-    private KagamiServer(Path dir, Options options, String label, String heap) {
+    private KagamiServer(Path distribution, Path dir, Options options, String label, String heap) {
+        this.distribution = distribution;
         this.dir = dir;
         this.options = options;
         this.label = label;
@@ -63,9 +65,19 @@ final class KagamiServer implements AutoCloseable {
     /** Does not wait, because a node of a new cluster needs the others. */
     static KagamiServer spawned(Path dir, Options options, String label, String heap, Map<String, String> extra)
             throws IOException {
-        KagamiServer server = new KagamiServer(Directories.fresh(dir), options, label, heap);
+        KagamiServer server = new KagamiServer(Checkout.distribution(), Directories.fresh(dir), options, label, heap);
         server.writeConfig(extra);
         server.spawn();
+        return server;
+    }
+
+    /** @param system {@link Systems#KAGAMI} or {@link Systems#BASELINE} */
+    static KagamiServer start(String system, Path dir, Options options, String label, Map<String, String> extra) throws IOException {
+        Path distribution = system.equals(Systems.BASELINE) ? options.baseline() : Checkout.distribution();
+        KagamiServer server = new KagamiServer(distribution, Directories.fresh(dir), options, system + "-" + label, options.heap());
+        server.writeConfig(extra);
+        server.spawn();
+        server.awaitServing();
         return server;
     }
 
@@ -86,7 +98,7 @@ final class KagamiServer implements AutoCloseable {
     }
 
     void spawn() throws IOException {
-        Path program = Checkout.distribution().resolve("bin/kagami");
+        Path program = distribution.resolve("bin/kagami");
         Map<String, String> environment = new LinkedHashMap<>();
         if (heap != null) {
             environment.put("KAGAMI_HEAP_OPTS", "-Xms" + heap + " -Xmx" + heap);

@@ -1,5 +1,7 @@
 package io.kagami.it.bench;
 
+import java.nio.file.Files;
+import java.util.stream.Stream;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,6 +26,7 @@ import java.util.Set;
  * @param connections idle connections to open; a quarter as many again are active
  * @param dir for data, logs and results; what lies there is gone on with
  * @param sourceDir for the logs of the source; null = below {@code dir}
+ * @param baseline another distribution of Kagami to compare with; null = none
  * @param heap of Kagami, such as 512m; null = what its launcher gives it
  * @param profile record each Kagami with the JDK's flight recorder
  * @param reportOnly measure nothing, print what is there
@@ -45,6 +48,7 @@ record Options(
         int connections,
         Path dir,
         Path sourceDir,
+        Path baseline,
         String heap,
         boolean profile,
         boolean reportOnly,
@@ -67,6 +71,7 @@ record Options(
               --connections N     idle connections; N/4 more are active                 [2000]
               --dir DIR           data, logs, results.jsonl, results.json               [it-tests/target/bench]
               --source-dir DIR    logs of the source, such as a tmpfs                   [below --dir]
+              --baseline DIR      another distribution, for catchup, produce and start  [none]
               --heap SIZE         heap of Kagami                                        [its launcher's]
               --profile           a flight recording of each Kagami in DIR/profiles
               --report            measure nothing, print what DIR has
@@ -91,6 +96,7 @@ record Options(
             "--connections",
             "--dir",
             "--source-dir",
+            "--baseline",
             "--heap");
 
     /** @throws IllegalArgumentException with a sentence for the user */
@@ -127,6 +133,7 @@ record Options(
                 given.containsKey("--source-dir")
                         ? Path.of(given.get("--source-dir")).toAbsolutePath()
                         : null,
+                baseline(given.get("--baseline")),
                 given.get("--heap"),
                 given.containsKey("--profile"),
                 given.containsKey("--report"),
@@ -141,6 +148,11 @@ record Options(
         return Math.max(1, ((long) brokerMiB << 20) / recordBytes);
     }
 
+    /** The given systems, and the baseline if there is one. */
+    List<String> withBaseline(List<String> others) {
+        return Stream.concat(others.stream(), Stream.ofNullable(baseline).map(dir -> Systems.BASELINE)).toList();
+    }
+
     boolean measures(String system) {
         return systems.isEmpty() || systems.contains(system);
     }
@@ -151,6 +163,13 @@ record Options(
             throw new IllegalArgumentException("--systems takes any of " + Systems.ALL + ", not " + systems);
         }
         return Set.copyOf(systems);
+    }
+
+    private static Path baseline(String dir) {
+        if (dir != null && !Files.isExecutable(Path.of(dir, "bin", "kagami"))) {
+            throw new IllegalArgumentException("--baseline needs a distribution, but " + dir + " has no bin/kagami");
+        }
+        return dir == null ? null : Path.of(dir).toAbsolutePath();
     }
 
     private static List<String> list(String text) {

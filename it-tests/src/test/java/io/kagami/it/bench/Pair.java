@@ -20,7 +20,7 @@ final class Pair implements AutoCloseable {
     private static final Duration LOOK = Duration.ofMillis(10);
 
     private final Lab lab;
-    private final KagamiServer kagami;
+    private final Map<String, KagamiServer> kagami;
     private final ForkedKafka kafka;
     /** Topics that are kept for reading, and work that was done once. */
     private final Map<String, Boolean> filled = new LinkedHashMap<>();
@@ -28,7 +28,7 @@ final class Pair implements AutoCloseable {
     private final Map<String, Map<String, String>> securedClients = new HashMap<>();
     private int topics;
 
-    private Pair(Lab lab, KagamiServer kagami, ForkedKafka kafka) {
+    private Pair(Lab lab, Map<String, KagamiServer> kagami, ForkedKafka kafka) {
         this.lab = lab;
         this.kagami = kagami;
         this.kafka = kafka;
@@ -36,11 +36,15 @@ final class Pair implements AutoCloseable {
 
     static Pair start(Lab lab) throws Exception {
         Progress.say("starting a Kagami and an Apache Kafka " + Lab.KAFKA_VERSION);
-        SecuredListener kagamiTls = new SecuredListener(lab.dir("kagami-certificates"));
-        Map<String, String> kagamiConfig = kagamiTls.brokerConfig();
-        kagamiConfig.put("listeners", "SASL_SSL://" + kagamiTls.listener().address());
-        KagamiServer kagami = KagamiServer.start(
-                lab.dir("kagami-broker"), lab.options(), "broker", lab.options().heap(), kagamiConfig);
+        Map<String, SecuredListener> listeners = new LinkedHashMap<>();
+        Map<String, KagamiServer> kagami = new LinkedHashMap<>();
+        for (String system : lab.options().withBaseline(List.of(Systems.KAGAMI))) {
+            SecuredListener tls = new SecuredListener(lab.dir(system + "-certificates"));
+            Map<String, String> config = tls.brokerConfig();
+            config.put("listeners", "SASL_SSL://" + tls.listener().address());
+            listeners.put(system, tls);
+            kagami.put(system, KagamiServer.start(system, lab.dir(system + "-broker"), lab.options(), "broker", config));
+        }
         SecuredListener kafkaTls = new SecuredListener(lab.dir("kafka-certificates"));
         Map<String, String> kafkaConfig = kafkaTls.brokerConfig();
         kafkaConfig.putAll(Lab.everyBroker());
@@ -52,8 +56,9 @@ final class Pair implements AutoCloseable {
                 Lab.KAFKA_HEAP,
                 new ForkedKafka.Extensions(List.of(kafkaTls.listener()), List.of(), List.of())));
         Pair pair = new Pair(lab, kagami, kafka);
-        for (String system : List.of(Systems.KAGAMI, Systems.KAFKA)) {
-            SecuredListener tls = system.equals(Systems.KAGAMI) ? kagamiTls : kafkaTls;
+        listeners.put(Systems.KAFKA, kafkaTls);
+        for (String system : listeners.keySet()) {
+            SecuredListener tls = listeners.get(system);
             tls.createUser(pair.bootstrap(system));
             pair.securedClients.put(system, tls.clientConfig());
             String topic = pair.create(system);
@@ -70,7 +75,7 @@ final class Pair implements AutoCloseable {
     }
 
     int port(String system) {
-        return system.equals(Systems.KAGAMI) ? kagami.port() : kafka.port(1);
+        return system.equals(Systems.KAFKA) ? kafka.port(1) : kagami.get(system).port();
     }
 
     String bootstrap(String system) {
@@ -78,7 +83,7 @@ final class Pair implements AutoCloseable {
     }
 
     long pid(String system) {
-        return system.equals(Systems.KAGAMI) ? kagami.pid() : kafka.process(1).pid();
+        return system.equals(Systems.KAFKA) ? kafka.process(1).pid() : kagami.get(system).pid();
     }
 
     /** A new topic of six partitions, ready to be written to. */
@@ -135,7 +140,9 @@ final class Pair implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        kagami.close();
+        for (KagamiServer server : kagami.values()) {
+            server.close();
+        }
         kafka.close();
         Directories.remove(lab.dir("kafka-broker"));
     }

@@ -17,6 +17,11 @@ record ProduceRow(String codec, String acks, int batchBytes, boolean tls) implem
     }
 
     @Override
+    public boolean supportsBaseline() {
+        return true;
+    }
+
+    @Override
     public boolean ofTargets() {
         return codec.equals("none") && acks.equals("all");
     }
@@ -30,7 +35,7 @@ record ProduceRow(String codec, String acks, int batchBytes, boolean tls) implem
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         Pair pair = lab.pair();
         if (tls && pair.cold(name())) {
-            for (String each : systems()) {
+            for (String each : lab.options().withBaseline(systems())) {
                 measure(each, run, lab);
             }
         }

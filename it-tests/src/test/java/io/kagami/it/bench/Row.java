@@ -11,6 +11,11 @@ interface Row {
     /** Who is measured, in the order of the first run; later runs rotate it. */
     List<String> systems();
 
+    /** Whether the row can also measure {@link Systems#BASELINE}. */
+    default boolean supportsBaseline() {
+        return false;
+    }
+
     /** True when a target is about this row: then it is measured several times, else once. */
     boolean ofTargets();
 

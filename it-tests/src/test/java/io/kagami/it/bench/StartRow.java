@@ -24,6 +24,11 @@ record StartRow() implements Row {
     }
 
     @Override
+    public boolean supportsBaseline() {
+        return true;
+    }
+
+    @Override
     public boolean ofTargets() {
         return true;
     }
@@ -31,9 +36,9 @@ record StartRow() implements Row {
     @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         lab.quiet();
-        if (system.equals(Systems.KAGAMI)) {
+        if (!system.equals(Systems.KAFKA)) {
             long began = System.nanoTime();
-            try (KagamiServer server = KagamiServer.start(lab.dir("kagami"), lab.options(), name() + "-" + run)) {
+            try (KagamiServer server = KagamiServer.start(system, lab.dir(system), lab.options(), name() + "-" + run, Map.of())) {
                 return figures(Wait.secondsSince(began), server.pid());
             }
         }

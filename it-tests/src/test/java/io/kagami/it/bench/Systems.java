@@ -5,6 +5,8 @@ import java.util.List;
 /** Names of what is measured, as they stand in tables and result files. */
 final class Systems {
     static final String KAGAMI = "kagami";
+    /** Another distribution of Kagami, such as the last release. */
+    static final String BASELINE = "baseline";
     /** MirrorMaker 2 with large fetches and batches. */
     static final String MM2 = "mm2";
     /** MirrorMaker 2 with the settings it comes with. */
@@ -19,7 +21,7 @@ final class Systems {
     /** No broker at all: one thread writes as many bytes to a file as the others copy. */
     static final String WRITE = "write";
 
-    static final List<String> ALL = List.of(KAGAMI, MM2, MM2_DEFAULT, FOLLOWER, KAFKA, SENDFILE, WRITE);
+    static final List<String> ALL = List.of(KAGAMI, BASELINE, MM2, MM2_DEFAULT, FOLLOWER, KAFKA, SENDFILE, WRITE);
 
     private Systems() {}
 }
