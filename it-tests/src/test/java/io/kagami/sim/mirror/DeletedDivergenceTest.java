@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.MirrorError;
 import io.kagami.sim.Simulation;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -47,11 +48,10 @@ class DeletedDivergenceTest extends PartitionScenarios {
             awaitPermanentFailure();
             awaitExpiry();
             world.restartAll();
-            ok(world.operator.recover("t0"));
-            world.run(5_000);
-            awaitPermanentFailure();
+            assertThat(Operator.errorOf(world.operator.recover("t0")))
+                    .isEqualTo(MirrorError.INVALID_CLUSTER_MIRROR_STATE.code());
             ok(world.operator.recover("t0", Permit.TRUNCATE_LOCAL));
-            assertCopiedFrom(0);
+            assertCopiedAgainFromTheSourceStart();
         });
     }
 
@@ -63,8 +63,7 @@ class DeletedDivergenceTest extends PartitionScenarios {
             append(1);
             world.await("the batch", () -> copy().end() == 7);
             rewriteFrom(4);
-            world.await("the truncation", () -> copy().start() < 6);
-            assertCopiedFrom(0);
+            assertCopiedAgainFromTheSourceStart();
         });
     }
 
@@ -148,5 +147,11 @@ class DeletedDivergenceTest extends PartitionScenarios {
         append(5);
         world.await("the new records", () -> copy().end() == source.end);
         assertThat(copy().start()).isEqualTo(offset);
+    }
+
+    /** Retention may delete the old records again at once. */
+    private void assertCopiedAgainFromTheSourceStart() {
+        world.await("the new records", () -> copy().end() == source.end);
+        assertThat(world.ledger()).extracting(LedgerEntry::firstOffset).containsExactly(source.start);
     }
 }

@@ -1,6 +1,5 @@
 package io.kagami.mirror.align;
 
-import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.DivergenceFinder.Found;
@@ -13,6 +12,7 @@ import io.kagami.mirror.core.LeftOut;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.OffsetRules;
 import io.kagami.mirror.core.OffsetRules.Verdict;
+import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.RetryPolicy;
@@ -304,7 +304,8 @@ public final class Alignment {
                 aligned(run, at);
             } else if (common.end() == at.startOffset()) {
                 // Every batch differs, so deleted ones may have differed too.
-                findDivergence(run, 0, attempt, (now, all) -> onDiverged(run, now, all.end(), rewrote(now, common.end())));
+                findDivergence(
+                        run, 0, attempt, (now, all) -> onDiverged(run, now, all.end(), rewrote(now, common.end())));
             } else {
                 onDiverged(run, at, common.end(), rewrote(at, common.end()));
             }

@@ -237,7 +237,9 @@ public final class Lifecycle {
         boolean realign = failure.realign() && (s == null || s.phase() != ULE_RECOVERY);
         Phase before = kept(s) != null ? kept(s) : realign ? LOG_ALIGNMENT : previousOf(s);
         if (failure.permanent()) {
-            return go(s, FAILED, before, -1, failure.text(), new Effect.StopFetch());
+            // A recover that fails does not settle what an earlier alignment has left open.
+            Phase cause = recoversFailedAlignment(s) ? LOG_ALIGNMENT : before;
+            return go(s, FAILED, cause, -1, failure.text(), new Effect.StopFetch());
         }
         if (s != null && s.phase() == FAILED) {
             return new Step(s, List.of());
