@@ -201,12 +201,13 @@ class OutageTest {
             assertThat(world.operator.describe().topics().get(0).partitions()).allMatch(each -> each.lag() == -1);
             List<Long> attempts = world.source.refusedAtMs;
             assertThat(attempts).hasSizeGreaterThan(OUTAGE_MINUTES * 12);
+            // The client's backoff is 5 seconds at most, with 20 % jitter.
             for (int i = 1; i < attempts.size(); i++) {
-                assertThat(attempts.get(i) - attempts.get(i - 1)).isLessThan(5_100);
+                assertThat(attempts.get(i) - attempts.get(i - 1)).isLessThan(6_100);
             }
             world.source.logs("t0").forEach(world.source::produce);
             world.source.dropsConnections = false;
-            world.run(6_000);
+            world.run(7_000);
             world.assertEqual();
             assertThat(sourceStatus(world)).isEqualTo("connected");
         });
