@@ -10,9 +10,10 @@ import org.slf4j.LoggerFactory;
 /** The thread {@code logging-setup}. It configures Logback, initializes slow classes that the start needs later, and ends. */
 final class LoggingSetupLoop {
     private final CountDownLatch configured = new CountDownLatch(1);
+    private final Thread thread = new Thread(this::run, "logging-setup");
 
     LoggingSetupLoop() {
-        new Thread(this::run, "logging-setup").start();
+        thread.start();
     }
 
     private void run() {
