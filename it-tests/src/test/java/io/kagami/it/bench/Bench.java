@@ -1,6 +1,5 @@
 package io.kagami.it.bench;
 
-import java.util.Map;
 import io.kagami.it.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The program: measures the chosen rows, run by run and system by system in turn, keeps each finished run in a file, and prints the
@@ -38,7 +38,8 @@ public final class Bench {
         }
         if (!options.reportOnly()) {
             for (String system : options.withBaseline(List.of(Systems.KAGAMI))) {
-                try (KagamiServer server = KagamiServer.start(system, options.dir().resolve(system), options, "first-start", Map.of())) {
+                try (KagamiServer server =
+                        KagamiServer.start(system, options.dir().resolve(system), options, "first-start", Map.of())) {
                     server.awaitClassDataArchive();
                 }
             }
@@ -67,7 +68,8 @@ public final class Bench {
 
     private static void measure(Row row, Lab lab, Results results, List<String> failures) throws IOException {
         for (int run = 1; run <= lab.options().runs(); run++) {
-            List<String> systems = new ArrayList<>(row.supportsBaseline() ? lab.options().withBaseline(row.systems()) : row.systems());
+            List<String> systems =
+                    new ArrayList<>(row.supportsBaseline() ? lab.options().withBaseline(row.systems()) : row.systems());
             systems.removeIf(system -> !lab.options().measures(system));
             // nobody always goes first
             Collections.rotate(systems, 1 - run);

@@ -92,7 +92,8 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
     }
 
     private Map<String, Double> kagami(String system, String topic, int run, Lab lab) throws Exception {
-        try (KagamiServer server = KagamiServer.start(system, lab.dir(system), lab.options(), name() + "-" + run, Map.of())) {
+        try (KagamiServer server =
+                KagamiServer.start(system, lab.dir(system), lab.options(), name() + "-" + run, Map.of())) {
             long bytes = Directories.logBytes(lab.source().dataOf(1), topic, partitions);
             long asked = System.nanoTime();
             server.mirror(lab.sourceClient(variant == Variant.SASL_SSL), topic);

@@ -72,9 +72,11 @@ final class KagamiServer implements AutoCloseable {
     }
 
     /** @param system {@link Systems#KAGAMI} or {@link Systems#BASELINE} */
-    static KagamiServer start(String system, Path dir, Options options, String label, Map<String, String> extra) throws IOException {
+    static KagamiServer start(String system, Path dir, Options options, String label, Map<String, String> extra)
+            throws IOException {
         Path distribution = system.equals(Systems.BASELINE) ? options.baseline() : Checkout.distribution();
-        KagamiServer server = new KagamiServer(distribution, Directories.fresh(dir), options, system + "-" + label, options.heap());
+        KagamiServer server =
+                new KagamiServer(distribution, Directories.fresh(dir), options, system + "-" + label, options.heap());
         server.writeConfig(extra);
         server.spawn();
         server.awaitServing();

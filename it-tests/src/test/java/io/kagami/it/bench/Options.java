@@ -1,12 +1,12 @@
 package io.kagami.it.bench;
 
 import java.nio.file.Files;
-import java.util.stream.Stream;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The flags of the program.
@@ -150,7 +150,8 @@ record Options(
 
     /** The given systems, and the baseline if there is one. */
     List<String> withBaseline(List<String> others) {
-        return Stream.concat(others.stream(), Stream.ofNullable(baseline).map(dir -> Systems.BASELINE)).toList();
+        return Stream.concat(others.stream(), Stream.ofNullable(baseline).map(dir -> Systems.BASELINE))
+                .toList();
     }
 
     boolean measures(String system) {

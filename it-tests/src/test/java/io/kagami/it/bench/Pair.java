@@ -43,7 +43,8 @@ final class Pair implements AutoCloseable {
             Map<String, String> config = tls.brokerConfig();
             config.put("listeners", "SASL_SSL://" + tls.listener().address());
             listeners.put(system, tls);
-            kagami.put(system, KagamiServer.start(system, lab.dir(system + "-broker"), lab.options(), "broker", config));
+            kagami.put(
+                    system, KagamiServer.start(system, lab.dir(system + "-broker"), lab.options(), "broker", config));
         }
         SecuredListener kafkaTls = new SecuredListener(lab.dir("kafka-certificates"));
         Map<String, String> kafkaConfig = kafkaTls.brokerConfig();
@@ -83,7 +84,9 @@ final class Pair implements AutoCloseable {
     }
 
     long pid(String system) {
-        return system.equals(Systems.KAFKA) ? kafka.process(1).pid() : kagami.get(system).pid();
+        return system.equals(Systems.KAFKA)
+                ? kafka.process(1).pid()
+                : kagami.get(system).pid();
     }
 
     /** A new topic of six partitions, ready to be written to. */

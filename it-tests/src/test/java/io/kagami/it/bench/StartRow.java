@@ -38,7 +38,8 @@ record StartRow() implements Row {
         lab.quiet();
         if (!system.equals(Systems.KAFKA)) {
             long began = System.nanoTime();
-            try (KagamiServer server = KagamiServer.start(system, lab.dir(system), lab.options(), name() + "-" + run, Map.of())) {
+            try (KagamiServer server =
+                    KagamiServer.start(system, lab.dir(system), lab.options(), name() + "-" + run, Map.of())) {
                 return figures(Wait.secondsSince(began), server.pid());
             }
         }
