@@ -59,6 +59,7 @@ class ClusterIT {
     }
 
     @Test
+    @FullTier
     void aRollingRestartFailsNoSendAndKeepsCommittedOffsets() {
         Map<TopicPartition, OffsetAndMetadata> offsets = Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(1));
         Fill.get(cluster.admin().alterConsumerGroupOffsets("billing", offsets).all());
@@ -88,6 +89,7 @@ class ClusterIT {
     }
 
     @Test
+    @FullTier
     void aWipedNodeRejoinsAndReplacesItsVoter() {
         int id = cluster.quorum().leaderId();
         Uuid lost = cluster.directoryId(id);

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Consumer groups go on at the mirror at exactly the offset that they committed at the source. */
+@FullTier
 class FailoverIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String TOPIC = "orders";
@@ -36,7 +37,6 @@ class FailoverIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"2.1.1", Sources.NEWEST})
-    @FullTier
     void m45_aConsumerGoesOnAtTheMirrorWhereItCommittedAtTheSource(String version) {
         boolean newProtocol = version.equals(Sources.NEWEST);
         try (SourceKafka source = SourceKafka.start("failover-" + version, SourceKafka.Spec.of(version));

@@ -23,6 +23,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 
 /** Moves running applications off a real Kafka topic by topic. The source has a quota and its own broker defaults; Kagami has its default intervals. */
+@FullTier
 class MigrationIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final List<String> TOPICS = List.of("orders", "payments");

@@ -165,6 +165,7 @@ class SpaceFloorIT {
     }
 
     @Test
+    @FullTier
     void aClusterWritesAroundOneFullNodeAndFailsOverWithThree() throws Exception {
         mirrorTo(3);
         int first = layout().leader().id();

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Mirrors of a real Kafka that begin at the latest offset or at a timestamp. */
 @ExtendWith(Sources.class)
+@FullTier
 class StartPositionIT {
     private static final Duration SOON = Duration.ofSeconds(60);
     private static final long FIRST_MS = Instant.parse("2025-01-31T08:00:00Z").toEpochMilli();
@@ -106,7 +107,6 @@ class StartPositionIT {
     }
 
     @Test
-    @FullTier
     void aFailbackKeepsTheRecordsThatWereLeftOut() {
         String topic = "start-back";
         try (KagamiProcess old = KagamiProcess.start("start-old");
@@ -134,7 +134,6 @@ class StartPositionIT {
     }
 
     @Test
-    @FullTier
     void allReplicasBeginAtThePositionAndARecopyMovesThemBack(SourceKafka source) {
         String kept = "start-kept";
         String recopied = "start-recopied";

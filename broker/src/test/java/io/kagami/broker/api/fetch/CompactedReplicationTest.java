@@ -17,6 +17,7 @@ import java.util.stream.LongStream;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -219,6 +220,7 @@ class CompactedReplicationTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @Tag("full")
     void replicasEndEqualWhateverHappens(long seed) {
         Random random = new Random(seed * 0x9E3779B97F4A7C15L);
         Map<Long, List<Write>> open = new HashMap<>();
