@@ -1,13 +1,10 @@
 package io.kagami.broker;
 
-import java.text.DecimalFormatSymbols;
-import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.LoggerFactory;
 
-/** The thread {@code logging-setup}. It configures Logback, initializes slow classes that the start needs later, and ends. */
+/** The thread {@code logging-setup}. It configures Logback, initializes the error codes, which are slow and need a logger, and ends. */
 final class LoggingSetupLoop {
     private final CountDownLatch configured = new CountDownLatch(1);
     private final Thread thread = new Thread(this::run, "logging-setup");
@@ -22,10 +19,8 @@ final class LoggingSetupLoop {
         } finally {
             configured.countDown();
         }
-        // These initializers have no cycle with those that the main thread runs meanwhile, so they cannot deadlock.
-        Uuid.randomUuid();
+        // This initializer has no cycle with those that the main thread runs meanwhile, so they cannot deadlock.
         Errors.values();
-        DecimalFormatSymbols.getInstance(Locale.ROOT);
     }
 
     void await() throws InterruptedException {

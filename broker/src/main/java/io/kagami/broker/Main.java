@@ -1,6 +1,8 @@
 package io.kagami.broker;
 
 import io.kagami.broker.adopt.AdoptionFailed;
+import io.kagami.broker.config.BrokerConfigReader;
+import io.kagami.broker.config.TopicConfigs;
 import io.kagami.log.StorageFault;
 import io.kagami.raft.StoreFault;
 import java.io.IOException;
@@ -11,8 +13,12 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
+import java.text.DecimalFormatSymbols;
 import java.time.InstantSource;
+import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.slf4j.LoggerFactory;
 
@@ -47,6 +53,11 @@ public final class Main {
         ManagementFactory.getOperatingSystemMXBean();
         ManagementFactory.getMemoryPoolMXBeans();
         ServerArguments.parse("server.properties");
+        BrokerConfigReader.parse(
+                List.of("listeners=PLAINTEXT://127.0.0.1:9092", "log.dirs=/data"), "server.properties");
+        TopicConfigs.names();
+        Uuid.randomUuid();
+        DecimalFormatSymbols.getInstance(Locale.ROOT);
         logging.await();
     }
 

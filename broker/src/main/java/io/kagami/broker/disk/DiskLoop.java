@@ -98,7 +98,7 @@ public final class DiskLoop implements AutoCloseable {
         partitions = table;
         CompletableFuture.runAsync(() -> onReport(cluster.nodeId(), findFullDisks()), thread)
                 .join();
-        thread.scheduleWithFixedDelay(this::tick, 0, TICK_MS, TimeUnit.MILLISECONDS);
+        thread.scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
         spaces.forEach((path, space) -> {
             Gauge.builder("kagami.log.directory.floor", space, each -> each.usage()
                             .floorBytes())
