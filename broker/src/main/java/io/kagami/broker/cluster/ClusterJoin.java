@@ -90,15 +90,22 @@ final class ClusterJoin {
     /**
      * Returns the new broker epoch.
      *
-     * @param patienceMs how long the session of a previous process with the same id and another directory may last
+     * @param patienceMs how long the session of a previous process with the same id and another directory may last under one controller. Each new
+     *     controller starts the sessions again, and none expires without a controller
      */
     long register(Registration node, long cleanEpoch, long patienceMs) {
         long deadline = Platform.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
+        long term = cluster.quorum().term();
         Optional<BrokerImage> predecessor = inAnotherDirectory(node);
         while (predecessor.isPresent() && !predecessor.get().fenced() && Platform.nanoTime() - deadline < 0) {
             link.onIdInUse(predecessor.get().registration(), node);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
             predecessor = inAnotherDirectory(node);
+            Quorum quorum = cluster.quorum();
+            if (quorum.leaderId() < 0 || quorum.term() != term) {
+                term = quorum.term();
+                deadline = Platform.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
+            }
         }
         try {
             long epoch = await(() -> cluster.changeReplication(new BrokerRegistered(node, cleanEpoch)))

@@ -115,4 +115,22 @@ class ReplicationScenariosTest {
                     .isEqualTo(2);
         });
     }
+
+    /** Without a controller, the session of the node's former process cannot expire. */
+    @Test
+    void anEmptiedNodeWaitsOutAQuorumOutageBeforeItTakesItsIdAsUsed() {
+        simulate(3, () -> {
+            Node controller = world.node(world.node(1).cluster().quorum().leaderId());
+            Node emptied = world.node(controller.id() % 3 + 1);
+            emptied.kill();
+            emptied.data().wipe();
+            emptied.metadata().wipe();
+            emptied.start();
+            world.sleep(2_000);
+            controller.kill();
+            world.sleep(WAIT_MS);
+            controller.start();
+            world.await(WAIT_MS, emptied::ready, () -> Health.describe(world));
+        });
+    }
 }
