@@ -96,8 +96,7 @@ public final class DiskLoop implements AutoCloseable {
     public void start(LogDirectory directories, PartitionTable table, MeterRegistry registry) {
         logs = directories;
         partitions = table;
-        CompletableFuture.runAsync(() -> onReport(cluster.nodeId(), findFullDisks()), thread)
-                .join();
+        CompletableFuture.runAsync(this::tick, thread).join();
         thread.scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
         spaces.forEach((path, space) -> {
             Gauge.builder("kagami.log.directory.floor", space, each -> each.usage()
@@ -139,8 +138,9 @@ public final class DiskLoop implements AutoCloseable {
             }
             if (calls != null) {
                 isrs.propose(partitions);
+                // The first check is part of the start, which should not wait for this write.
+                maintainReserves();
             }
-            maintainReserves();
         } catch (RuntimeException e) {
             LOG.error("Checking the free disk space failed; it is retried", e);
         }
