@@ -49,6 +49,8 @@ public final class Auditor {
     /** A node's partitions get an image before the node publishes it. Null while no node is ready. */
     private ClusterImage newestOfPartitions;
 
+    private boolean statesOffline;
+
     private boolean auditing;
     private long inFlightMs = 1_500;
 
@@ -140,6 +142,7 @@ public final class Auditor {
                     .filter(Objects::nonNull)
                     .max(Comparator.comparingLong(ClusterImage::index))
                     .orElse(null);
+            statesOffline = false;
             ready.forEach(node -> look(node, sightings));
             sightings.sort(Comparator.comparing(sighting -> !sighting.leads()));
             sightings.forEach(sighting ->
@@ -162,6 +165,10 @@ public final class Auditor {
                     number < topic.partitions() && (store || !topic.name().startsWith("__"));
                     number++) {
                 Partition replica = table.replica(topic.name(), number).orElse(null);
+                statesOffline |= replica != null
+                        && !replica.readable()
+                        && topic.name().equals(OwnTopics.MIRROR_STATE)
+                        && topic.partition(number).leader() == node.id();
                 if (replica == null
                         || !replica.readable()
                         || !replica.topicId().equals(topic.id())
@@ -184,6 +191,11 @@ public final class Auditor {
                 }
             }
         }
+    }
+
+    /** Whether the leader of a state log is offline, so that {@link Stores} may lack the last records that it committed. */
+    boolean statesOffline() {
+        return statesOffline;
     }
 
     /** False on a node that has not heard of the last election. */

@@ -103,7 +103,7 @@ final class PartitionAudit {
                     Invariant.LEADER_EPOCHS,
                     () -> "falls from epoch " + leaderEpoch + " to " + epoch);
             leaderEpoch = epoch;
-            if (readOnly && writable && topic.mirror() != null) {
+            if (readOnly && writable && topic.mirror() != null && !auditor.statesOffline()) {
                 checkReleased(now, state);
             }
             readOnly = !writable;
