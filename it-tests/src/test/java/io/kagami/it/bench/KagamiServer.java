@@ -57,29 +57,26 @@ final class KagamiServer implements AutoCloseable {
     /** A value for listeners in the extra configs is added to the plaintext listener. */
     static KagamiServer start(Path dir, Options options, String label, String heap, Map<String, String> extra)
             throws IOException {
-        KagamiServer server = spawned(dir, options, label, heap, extra);
-        server.awaitServing();
-        return server;
+        return spawned(Checkout.distribution(), dir, options, label, heap, extra)
+                .awaitServing();
+    }
+
+    /** @param system {@link Systems#KAGAMI}, or {@link Systems#BASELINE}, whose flight recording has that prefix */
+    static KagamiServer start(String system, Path dir, Options options, String label, Map<String, String> extra)
+            throws IOException {
+        return system.equals(Systems.BASELINE)
+                ? spawned(options.baseline(), dir, options, system + "-" + label, options.heap(), extra)
+                        .awaitServing()
+                : start(dir, options, label, options.heap(), extra);
     }
 
     /** Does not wait, because a node of a new cluster needs the others. */
-    static KagamiServer spawned(Path dir, Options options, String label, String heap, Map<String, String> extra)
+    static KagamiServer spawned(
+            Path distribution, Path dir, Options options, String label, String heap, Map<String, String> extra)
             throws IOException {
-        KagamiServer server = new KagamiServer(Checkout.distribution(), Directories.fresh(dir), options, label, heap);
+        KagamiServer server = new KagamiServer(distribution, Directories.fresh(dir), options, label, heap);
         server.writeConfig(extra);
         server.spawn();
-        return server;
-    }
-
-    /** @param system {@link Systems#KAGAMI} or {@link Systems#BASELINE} */
-    static KagamiServer start(String system, Path dir, Options options, String label, Map<String, String> extra)
-            throws IOException {
-        Path distribution = system.equals(Systems.BASELINE) ? options.baseline() : Checkout.distribution();
-        KagamiServer server =
-                new KagamiServer(distribution, Directories.fresh(dir), options, system + "-" + label, options.heap());
-        server.writeConfig(extra);
-        server.spawn();
-        server.awaitServing();
         return server;
     }
 
@@ -123,11 +120,12 @@ final class KagamiServer implements AutoCloseable {
                 dir.resolve("kagami.log"));
     }
 
-    void awaitServing() {
+    KagamiServer awaitServing() {
         Wait.until("Kagami serves", START, LOOK, () -> {
             child.requireAlive();
             return RawClient.serves(port);
         });
+        return this;
     }
 
     /** After a first start the launcher creates an archive in the background, which must not overlap with a measurement. */

@@ -1,6 +1,7 @@
 package io.kagami.it.bench;
 
 import io.kagami.cli.demo.ForkedKafka;
+import io.kagami.it.Checkout;
 import io.kagami.it.Ports;
 import java.io.IOException;
 import java.time.Duration;
@@ -64,6 +65,7 @@ record Trio(List<Integer> ports, List<Long> pids, Stop stop) implements AutoClos
         List<KagamiServer> nodes = new ArrayList<>();
         for (int id = 1; id <= NODES; id++) {
             nodes.add(KagamiServer.spawned(
+                    Checkout.distribution(),
                     lab.dir("kagami-node-" + id),
                     lab.options(),
                     "node-" + id,
