@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The source keeps tombstones for {@code delete.retention.ms}. A mirror that stays away for longer cannot know which keys were deleted. */
 @Simulation
@@ -184,10 +186,12 @@ class CompactionGapTest extends PartitionScenarios {
         });
     }
 
-    @Test
-    void outagesOfTheSourceAndOfTheBrokerBothCount() {
+    @ParameterizedTest
+    @ValueSource(longs = {0, -3_600_000})
+    void outagesOfTheSourceAndOfTheBrokerBothCountEvenIfTheClockIsSetBack(long clockOffsetMs) {
         simulate(() -> {
             begin();
+            world.world.node(1).machine().setClock(clockOffsetMs);
             sourceOutage();
             assertGaps(1);
             world.kill(world.world.node(1), false);
@@ -219,21 +223,6 @@ class CompactionGapTest extends PartitionScenarios {
             world.run(3 * TOMBSTONE_MS);
             assertThat(copy().end()).isPositive().isLessThan(source.end);
             assertThat(world.ledger()).isEmpty();
-        });
-    }
-
-    @Test
-    void aClockThatIsSetBackHidesNoGap() {
-        simulate(() -> {
-            begin();
-            world.world.node(1).machine().setClock(-3_600_000);
-            sourceOutage();
-            assertGaps(1);
-            world.kill(world.world.node(1), false);
-            produce(2);
-            world.run(LONGER_MS);
-            world.restartAll();
-            assertGaps(2);
         });
     }
 

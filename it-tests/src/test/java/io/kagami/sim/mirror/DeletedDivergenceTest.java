@@ -2,13 +2,16 @@ package io.kagami.sim.mirror;
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorError;
 import io.kagami.sim.Simulation;
 import java.util.Map;
+import org.assertj.core.groups.Tuple;
 import org.junit.jupiter.api.Test;
 
 /** The logs diverge in records that the destination's retention has deleted. The source's new records at those offsets must be copied. */
@@ -92,10 +95,58 @@ class DeletedDivergenceTest extends PartitionScenarios {
     }
 
     @Test
-    void aRecoverWithoutATruncationWaitsOnlyForTheIsr() {
-        simulate(1, 3, () -> {
-            mirror(2);
+    void anEmptyLogFindsAnElectionThatHappenedWhileTheNodeWasDown() {
+        simulate(() -> {
+            mirrorUntilExpired();
             world.allowTruncation("t0");
+            ok(world.operator.pause("t0"));
+            electAt(4);
+            append(5);
+            world.restartAll();
+            ok(world.operator.resume("t0"));
+            world.await("the new records", () -> copy().end() == source.end);
+            assertLedger(tuple(Kind.TRUNCATED, 4L, 5L));
+        });
+    }
+
+    @Test
+    void aDivergenceInRecordsThatBothSidesDeletedIsAGap() {
+        simulate(() -> {
+            mirrorUntilExpired();
+            world.allowTruncation("t0");
+            ok(world.operator.stop("t0"));
+            world.applications.produce("t0", 0);
+            world.await("the deletion", () -> copy().start() == 8);
+            append(5);
+            source.trim(7);
+            ok(world.operator.start("t0"));
+            world.await("the new records", () -> copy().end() == source.end);
+            assertLedger(tuple(Kind.FAILBACK_CUT, 6L, 7L), tuple(Kind.RETENTION_GAP, 6L, 6L));
+        });
+    }
+
+    @Test
+    void aRewriteThatTheSourceHasPartlyDeletedIsInTheLedger() {
+        simulate(() -> {
+            mirrorUntilExpired();
+            world.allowTruncation("t0");
+            append(1);
+            world.await("the batch", () -> copy().end() == 7);
+            rewriteFrom(4);
+            source.trim(6);
+            world.await("the new records", () -> copy().end() == source.end);
+            assertLedger(tuple(Kind.RETENTION_GAP, 0L, 5L), tuple(Kind.TRUNCATED, 6L, 6L));
+        });
+    }
+
+    @Test
+    void aRecoverWaitsOnlyForTheIsr() {
+        simulate(1, 3, () -> {
+            mirror(6);
+            world.allowTruncation("t0");
+            electAt(source.end - 1);
+            world.await("the truncation", () -> !world.ledger().isEmpty());
+            world.awaitPhase("t0", Phase.MIRRORING);
             world.failOver("t0", 0);
             Stops.failAll(world);
             ok(world.operator.recover("t0"));
@@ -107,6 +158,12 @@ class DeletedDivergenceTest extends PartitionScenarios {
     void simulate(Runnable scenario) {
         settings.put("log.retention.check.interval.ms", "1000");
         super.simulate(scenario);
+    }
+
+    private void assertLedger(Tuple... entries) {
+        assertThat(world.ledger())
+                .extracting(LedgerEntry::kind, LedgerEntry::firstOffset, LedgerEntry::lastOffset)
+                .containsExactly(entries);
     }
 
     private void mirrorUntilExpired() {

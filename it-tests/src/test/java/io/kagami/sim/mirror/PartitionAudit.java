@@ -46,6 +46,8 @@ final class PartitionAudit {
     private final int number;
     /** The batches that any replica has had, by base offset. */
     private final Map<Long, List<Stored>> seen = new HashMap<>();
+    /** The origins of the mirrored batches among them, by end offset. */
+    private final TreeMap<Long, Batch> copied = new TreeMap<>();
     /** The batches that consumers could read. */
     private final TreeMap<Long, Stored> visible = new TreeMap<>();
 
@@ -61,6 +63,9 @@ final class PartitionAudit {
     private long highestVisible;
     private boolean permitted;
     private boolean readOnly;
+    /** The check of a release waits while a state log is offline. */
+    private boolean releaseUnchecked;
+
     private long lastWritableMs = Integer.MIN_VALUE;
     private long lastMirroringMs;
 
@@ -103,8 +108,13 @@ final class PartitionAudit {
                     Invariant.LEADER_EPOCHS,
                     () -> "falls from epoch " + leaderEpoch + " to " + epoch);
             leaderEpoch = epoch;
-            if (readOnly && writable && topic.mirror() != null && !auditor.statesOffline()) {
-                checkReleased(now, state);
+            boolean deferred = releaseUnchecked && topic.desired() == Desired.STOPPED;
+            releaseUnchecked = writable && (deferred || readOnly);
+            if (releaseUnchecked && !auditor.statesOffline()) {
+                releaseUnchecked = false;
+                if (topic.mirror() != null) {
+                    checkReleased(now, state);
+                }
             }
             readOnly = !writable;
             ledAtMs = source.env.nowMs();
@@ -195,6 +205,7 @@ final class PartitionAudit {
         if (!known || (now.leads() && !compacted())) {
             checkFollows(now.log().start(), previous, origin);
         }
+        copied.put(added.next(), origin);
     }
 
     /** Walks back through the source's history to the previous batch of this log. */
@@ -209,6 +220,7 @@ final class PartitionAudit {
             require(
                     at.removed()
                             || deleted
+                            || isReplacedWithoutTrace(at)
                             || auditor.stores().inLedger(topic.id(), number, Math.max(from, at.base()), at.next() - 1),
                     Invariant.NO_SILENT_GAP,
                     () -> "continues with " + added + " and lacks " + skipped);
@@ -217,6 +229,26 @@ final class PartitionAudit {
                 from <= start || (at != null && at.same(last)),
                 Invariant.IDENTICAL_BATCHES,
                 () -> "has " + previous + " and gets " + added + " of another history");
+    }
+
+    /** The documented limit: the source replaced mirrored batches, and has deleted everything that could have been compared with them. */
+    private boolean isReplacedWithoutTrace(Batch skipped) {
+        long sourceStart = source.origins(topic.name(), topic.sourceTopicId(), number).stream()
+                .mapToLong(log -> log.start)
+                .max()
+                .orElse(0);
+        List<Batch> replaced = copied.tailMap(skipped.base(), false).values().stream()
+                .filter(batch -> !descendsFrom(batch, skipped))
+                .toList();
+        return !replaced.isEmpty() && replaced.stream().allMatch(batch -> batch.next() <= sourceStart);
+    }
+
+    private static boolean descendsFrom(Batch batch, Batch ancestor) {
+        Batch at = batch;
+        while (at != null && at.next() > ancestor.next()) {
+            at = at.before();
+        }
+        return at != null && at.same(ancestor);
     }
 
     /** The source's batch of which this is a copy, or null. */

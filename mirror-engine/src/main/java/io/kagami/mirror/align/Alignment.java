@@ -147,8 +147,14 @@ public final class Alignment {
         }
         long action = part.owner().action();
         Run run = new Run(part, Trigger.OUT_OF_RANGE, () -> part.owner().action() == action);
-        findDivergence(
-                run, Long.MAX_VALUE, 1, (at, common) -> refuse(run, at, common.end(), ended(sourceEpoch, sourceEnd)));
+        String how = ended(sourceEpoch, sourceEnd);
+        findDivergence(run, Long.MAX_VALUE, 1, (at, common) -> {
+            if (common.end() < at.endOffset()) {
+                refuse(run, at, common.end(), how);
+            } else {
+                part.owner().failed(Failure.realign(how + ", but no record differs"));
+            }
+        });
     }
 
     private static String ended(int sourceEpoch, long sourceEnd) {
@@ -170,7 +176,7 @@ public final class Alignment {
             part.owner().note(local.isEmpty() ? LOCAL_LOG : "waiting for an in-flight append");
             mirror.executor().after(LOCAL_WAIT_MS, () -> attempt(run, attempt));
         } else if (part.fetch().phase() == Phase.ULE_RECOVERY) {
-            findDivergence(run, Long.MAX_VALUE, attempt, (at, common) -> recover(run, at, common.end()));
+            findDivergence(run, Long.MAX_VALUE, attempt, (at, common) -> recover(run, at, common));
         } else if (permitted(part, Permit.RECOPY) && needsReset(part, local.get())) {
             recopy(run, attempt);
         } else if (awaitsStartOffset(part, local.get())) {
@@ -196,8 +202,7 @@ public final class Alignment {
 
     /** A recopy also copies what the start position has left out, so even an empty log may have to move. */
     private boolean needsReset(PartitionAlignment part, Position at) {
-        return at.startOffset() < at.endOffset()
-                || (at.endOffset() > 0 && !leftOut(part).isEmpty());
+        return !at.isEmpty() || (at.endOffset() > 0 && !leftOut(part).isEmpty());
     }
 
     /** Whether the log is still as it was created, in a topic that does not start at the earliest offset. */
@@ -221,8 +226,7 @@ public final class Alignment {
                 part.owner().failed(response.refusal());
             } else if (!response.ok() || at.isEmpty()) {
                 retry(run, response.text(), attempt);
-            } else if (at.get().startOffset() == at.get().endOffset()
-                    && at.get().endOffset() <= response.sourceStart()) {
+            } else if (at.get().isEmpty() && at.get().endOffset() <= response.sourceStart()) {
                 compareLogs(run, at.get(), attempt);
             } else {
                 part.fetch().onSourceStart(response.sourceStart());
@@ -234,7 +238,7 @@ public final class Alignment {
     /** Compares by leader epochs, which is valid because the whole log came from this source. */
     private void compare(Run run, Position at, int attempt) {
         PartitionAlignment part = run.part();
-        int lastEpoch = at.startOffset() == at.endOffset() ? -1 : at.lastBatchEpoch();
+        int lastEpoch = at.isEmpty() ? -1 : at.lastBatchEpoch();
         int leaderEpoch =
                 source.leader(part.id().topic(), part.id().partition()).epoch();
         source.offsets().request(new Request(part.id().topic(), part.id().partition(), lastEpoch, response -> {
@@ -275,11 +279,9 @@ public final class Alignment {
             part.fetch()
                     .onEpochsCompared(
                             run.why() == Trigger.NEW_LEADER ? OptionalInt.of(leaderEpoch) : OptionalInt.empty());
-            if (run.why() == Trigger.STATE && at.startOffset() < at.endOffset()) {
+            if (run.why() == Trigger.STATE && !at.isEmpty()) {
                 compareRecords(run, attempt);
-            } else if (run.why() != Trigger.NEW_LEADER
-                    && at.startOffset() == at.endOffset()
-                    && at.startOffset() > response.sourceStart()) {
+            } else if (at.isEmpty() && at.startOffset() > response.sourceStart()) {
                 compareEmpty(run, attempt);
             } else {
                 aligned(run, at);
@@ -302,12 +304,8 @@ public final class Alignment {
         findDivergence(run, Long.MAX_VALUE, attempt, (at, common) -> {
             if (common.end() >= at.endOffset()) {
                 aligned(run, at);
-            } else if (common.end() == at.startOffset()) {
-                // Every batch differs, so deleted ones may have differed too.
-                findDivergence(
-                        run, 0, attempt, (now, all) -> onDiverged(run, now, all.end(), rewrote(now, common.end())));
             } else {
-                onDiverged(run, at, common.end(), rewrote(at, common.end()));
+                onDiverged(run, at, common, rewrote(at, Math.max(at.startOffset(), common.end())));
             }
         });
     }
@@ -328,7 +326,7 @@ public final class Alignment {
             } else if (run.mirroring() && follows(run.part())) {
                 run.part().owner().followUnclean();
             } else {
-                onDiverged(run, at, common.end(), how);
+                onDiverged(run, at, common, how);
             }
         });
     }
@@ -390,9 +388,8 @@ public final class Alignment {
             diverged(part, sourceEpoch, sourceEnd);
             return;
         }
-        findDivergence(run, Long.MAX_VALUE, attempt, (at, found) -> {
-            long common = found.end();
-            if (common >= at.endOffset()) {
+        findDivergence(run, Long.MAX_VALUE, attempt, (at, common) -> {
+            if (common.end() >= at.endOffset()) {
                 retry(run, "the source returned inconsistent end offsets for leader epoch " + sourceEpoch, attempt);
             } else {
                 onDiverged(run, at, common, ended(sourceEpoch, sourceEnd));
@@ -400,18 +397,18 @@ public final class Alignment {
         });
     }
 
-    private void onDiverged(Run run, Position at, long common, String how) {
+    private void onDiverged(Run run, Position at, Found.Point common, String how) {
         PartitionAlignment part = run.part();
         if (follows(part) || permitted(part, Permit.TRUNCATE_LOCAL)) {
             planner.truncateTail(part, run.current(), at, common, false, () -> attempt(run.afterTruncation(), 1));
         } else {
-            refuse(run, at, common, how);
+            refuse(run, at, common.end(), how);
         }
     }
 
-    private void recover(Run run, Position at, long common) {
+    private void recover(Run run, Position at, Found.Point common) {
         PartitionAlignment part = run.part();
-        if (common < at.endOffset()) {
+        if (common.end() < at.endOffset()) {
             planner.truncateTail(
                     part, run.current(), at, common, true, () -> part.owner().converged());
         } else {
@@ -440,7 +437,7 @@ public final class Alignment {
                 part.fetch().onSourceStart(common.sourceStart());
                 then.found(at, common);
             } else if (found instanceof Found.Unavailable no) {
-                if (part.fetch().phase() == Phase.MIRRORING) {
+                if (part.fetch().phase() == Phase.MIRRORING && run.why() != Trigger.NEW_LEADER) {
                     part.owner().failed(Failure.realign("the logs diverge at an unknown offset: " + no.text()));
                 } else {
                     retry(run, no.text(), attempt);
@@ -482,7 +479,7 @@ public final class Alignment {
                     source,
                     part.id(),
                     response.memory(part.id().topicId(), part.id().partition()));
-            if (local.get().startOffset() == local.get().endOffset()) {
+            if (local.get().isEmpty()) {
                 firstOfEmpty(run, bound.map(LastPosition::endOffset).orElse(0L), attempt);
                 return;
             }
@@ -600,13 +597,15 @@ public final class Alignment {
 
     /** Fails the partition with the range that would have to be truncated. */
     private void refuse(Run run, Position at, long common, String how) {
-        run.part()
-                .owner()
-                .failed(Failure.permanent("the logs diverge: " + how + "; the destination log ends at " + at.endOffset()
-                        + " in epoch " + at.lastBatchEpoch() + "; aligning them would truncate "
-                        + (at.endOffset() - common) + " offsets, [" + common + ", " + at.endOffset()
-                        + "); nothing was truncated because " + ConfigRules.UNCLEAN_ELECTION
-                        + " is false. Use --recover --truncate-local to truncate them; with "
-                        + "salvage=true they are saved to salvage files"));
+        String range = (at.endOffset() - common) + " offsets, [" + common + ", " + at.endOffset() + ")";
+        String because = " because " + ConfigRules.UNCLEAN_ELECTION + " is false. Use --recover --truncate-local to ";
+        String remedy = at.isEmpty()
+                ? "; the destination log is empty at offset " + at.endOffset()
+                        + "; aligning them would move it back by " + range + "; it was not moved" + because
+                        + "copy those offsets again"
+                : "; the destination log ends at " + at.endOffset() + " in epoch " + at.lastBatchEpoch()
+                        + "; aligning them would truncate " + range + "; nothing was truncated" + because
+                        + "truncate them; with salvage=true they are saved to salvage files";
+        run.part().owner().failed(Failure.permanent("the logs diverge: " + how + remedy));
     }
 }

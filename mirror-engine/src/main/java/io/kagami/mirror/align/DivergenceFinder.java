@@ -17,7 +17,10 @@ import io.kagami.mirror.source.OffsetLookup.Response;
 import io.kagami.mirror.source.SourceCluster;
 import java.util.function.Consumer;
 
-/** Finds the offset up to which a destination log equals the source's. It changes nothing. Used on the mirror's loop only. */
+/**
+ * Finds the offset up to which a destination log equals the source's. Records that either side has deleted cannot be compared; they count as equal only if
+ * a later record or the leader epochs prove it. It changes nothing. Used on the mirror's loop only.
+ */
 final class DivergenceFinder {
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -30,8 +33,9 @@ final class DivergenceFinder {
          * @param common the logs are equal below this offset, which can lie below the destination's log start
          * @param end the log end offset after truncating to {@code common}; lower if that lies inside a batch
          * @param sourceStart the source's log start offset
+         * @param unproven no record is known to be equal, so the logs may also differ in the records that the source has deleted
          */
-        record Point(long common, long end, long sourceStart) implements Found {}
+        record Point(long common, long end, long sourceStart, boolean unproven) implements Found {}
 
         /** A retriable failure: refresh the metadata and search again. */
         record Unavailable(String text) implements Found {}
@@ -40,11 +44,15 @@ final class DivergenceFinder {
         record Refused(String text) implements Found {}
     }
 
-    /** @param epochsCompared whether the source has confirmed by leader epochs that its log covers the searched range */
+    /**
+     * @param limit the upper end of the searched range
+     * @param epochsCompared whether the source has confirmed by leader epochs that its log covers that range
+     */
     private record Search(
             MirrorPartition id,
             CutSearch.Local local,
             long sourceStart,
+            long limit,
             boolean epochsCompared,
             Consumer<Found> then) {}
 
@@ -62,7 +70,7 @@ final class DivergenceFinder {
                         .endOfEpoch(id, epoch)
                         .map(end -> new EpochAnswer(end.epoch(), end.endOffset())));
         // The end of the source's current epoch is its log end offset.
-        Step first = at.startOffset() == at.endOffset() && at.lastBatchEpoch() < 0 && bound >= at.endOffset()
+        Step first = at.isEmpty() && at.lastBatchEpoch() < 0 && bound >= at.endOffset()
                 ? new Step.Ask(source.leader(id.topic(), id.partition()).epoch(), at.endOffset())
                 : CutSearch.begin(local, bound);
         step(id, local, first, then);
@@ -85,30 +93,27 @@ final class DivergenceFinder {
         } else if (!response.ok()) {
             then.accept(new Found.Unavailable(response.text()));
         } else if (step instanceof Step.Ask request && response.epochEnd() == null) {
-            search(
-                    new Search(id, local, response.sourceStart(), false, then),
-                    TailSearch.begin(local.start(), request.cut()));
+            compare(new Search(id, local, response.sourceStart(), request.cut(), false, then));
         } else if (step instanceof Step.Ask request) {
             Step next = CutSearch.next(local, request, response.epochEnd());
             if (next instanceof Step.Cut cut) {
-                compare(id, local, cut.offset(), response.sourceStart(), then);
+                compare(new Search(id, local, response.sourceStart(), cut.offset(), true, then));
             } else {
                 step(id, local, next, then);
             }
         } else {
-            compare(id, local, ((Step.Cut) step).offset(), response.sourceStart(), then);
+            compare(new Search(id, local, response.sourceStart(), ((Step.Cut) step).offset(), true, then));
         }
     }
 
     /** Confirms the result of the epoch comparison by comparing batches. */
-    private void compare(
-            MirrorPartition id, CutSearch.Local local, long common, long sourceStart, Consumer<Found> then) {
-        search(new Search(id, local, sourceStart, true, then), TailSearch.begin(local.start(), common));
+    private void compare(Search search) {
+        search(search, TailSearch.begin(search.local().start(), search.limit()));
     }
 
     private void search(Search search, TailSearch.Step step) {
         if (step instanceof TailSearch.Step.Common same) {
-            finish(search.id(), search.local(), same.offset(), search.sourceStart(), search.then());
+            finish(search, same.offset());
             return;
         }
         TailSearch.Step.Compare requested = (TailSearch.Step.Compare) step;
@@ -144,24 +149,26 @@ final class DivergenceFinder {
         }));
     }
 
-    private void finish(
-            MirrorPartition id, CutSearch.Local local, long common, long sourceStart, Consumer<Found> then) {
-        if (common < local.start()) {
-            long leftOut = StartOffsets.of(mirror.cluster().configs(id.topic()))
-                    .leftOut(id.partition())
-                    .endOffset();
-            long end = Math.max(common, Math.min(local.start(), Math.max(sourceStart, leftOut)));
-            then.accept(new Found.Point(end, end, sourceStart));
-            return;
-        }
-        if (common >= local.end()) {
-            then.accept(new Found.Point(common, common, sourceStart));
+    private void finish(Search search, long equalBelow) {
+        CutSearch.Local local = search.local();
+        long sourceStart = search.sourceStart();
+        boolean allDiffer = equalBelow < search.limit() && equalBelow <= Math.max(local.start(), sourceStart);
+        boolean unproven = allDiffer || (equalBelow == 0 && local.end() > 0);
+        // The log never moves back into the offsets that its start position has left out.
+        long leftOut = StartOffsets.of(mirror.cluster().configs(search.id().topic()))
+                .leftOut(search.id().partition())
+                .endOffset();
+        long common = unproven
+                ? Math.min(Math.max(equalBelow, local.start()), Math.max(sourceStart, leftOut))
+                : Math.max(equalBelow, Math.min(local.start(), leftOut));
+        if (common < local.start() || common >= local.end()) {
+            search.then().accept(new Found.Point(common, common, sourceStart, unproven));
             return;
         }
         mirror.onLoop(
-                mirror.local().endIfTruncated(id, common),
-                end -> then.accept(new Found.Point(common, end, sourceStart)),
-                failure -> then.accept(
-                        new Found.Unavailable("the destination log cannot be read: " + Texts.reason(failure))));
+                mirror.local().endIfTruncated(search.id(), common),
+                end -> search.then().accept(new Found.Point(common, end, sourceStart, unproven)),
+                failure -> search.then()
+                        .accept(new Found.Unavailable("the destination log cannot be read: " + Texts.reason(failure))));
     }
 }

@@ -3,11 +3,13 @@ package io.kagami.mirror.align;
 import io.kagami.log.StorageFault;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.align.DivergenceFinder.Found;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StartOffsets;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.SourceCluster;
@@ -47,19 +49,39 @@ final class TruncationPlanner {
     /**
      * Truncates the records that the source does not have.
      *
-     * @param truncateTo the log end offset afterwards
      * @param all whether to wait for out-of-sync replicas too
      */
     void truncateTail(
             PartitionAlignment part,
             BooleanSupplier current,
             Position at,
-            long truncateTo,
+            Found.Point common,
             boolean all,
             Runnable then) {
         int epoch = source.leader(part.id().topic(), part.id().partition()).epoch();
         String why = "truncated to the last offset in common with the source, which was in leader epoch " + epoch;
-        run(part, current, tail(Kind.TRUNCATED, epoch, at, truncateTo, why, all), then);
+        LogTruncator.Plan plan = tail(Kind.TRUNCATED, epoch, at, common.end(), why, all);
+        recordUnproven(part, current, common, plan.mark(), () -> run(part, current, plan, then));
+    }
+
+    /** The source may have replaced records and deleted them before they were mirrored. Nothing tells how many. */
+    private void recordUnproven(
+            PartitionAlignment part, BooleanSupplier current, Found.Point common, long mark, Runnable then) {
+        long first = StartOffsets.of(mirror.cluster().configs(part.id().topic()))
+                .leftOut(part.id().partition())
+                .endOffset();
+        if (!common.unproven() || common.sourceStart() <= first) {
+            then.run();
+            return;
+        }
+        String text = "the logs diverge at an unknown offset at or below the source's log start offset "
+                + common.sourceStart();
+        String action = text + "; if the source replaced records in this range, the new ones were never mirrored";
+        guard.check(
+                part,
+                current,
+                () -> recordGap(part, current, gapEntry(part, first, common.sourceStart(), mark, action), text, then),
+                why -> part.owner().failed(why));
     }
 
     /** Truncates what was written since a stop, so that mirroring can resume. */
@@ -132,7 +154,7 @@ final class TruncationPlanner {
             return;
         }
         Runnable restart = () -> restart(part, current, at, firstMissing, sourceStart, text, then);
-        if (at.startOffset() == at.endOffset() || mayTruncate(part)) {
+        if (at.isEmpty() || mayTruncate(part)) {
             restart.run();
             return;
         }
@@ -213,24 +235,35 @@ final class TruncationPlanner {
             long sourceStart,
             String text,
             String remedy) {
-        LedgerEntry entry = new LedgerEntry(
+        // The mark differs from that of the entry for continuing.
+        LedgerEntry entry = gapEntry(
+                part, firstMissing, sourceStart, ~sourceStart, text + "; nothing was truncated on the destination");
+        recordGap(part, current, entry, text, () -> part.owner().failed(Failure.permanent(text + remedy)));
+    }
+
+    private LedgerEntry gapEntry(PartitionAlignment part, long first, long sourceStart, long mark, String action) {
+        return new LedgerEntry(
                 mirror.executor().nowMs(),
                 mirror.name(),
                 part.id().topic(),
                 part.id().topicId(),
                 part.id().partition(),
                 Kind.RETENTION_GAP,
-                firstMissing,
+                first,
                 sourceStart - 1,
-                ~sourceStart, // distinct from the entry for continuing
+                mark,
                 -1,
-                text + "; nothing was truncated on the destination",
+                action,
                 null);
+    }
+
+    private void recordGap(
+            PartitionAlignment part, BooleanSupplier current, LedgerEntry entry, String text, Runnable then) {
         mirror.onLoop(
                 mirror.ledger().add(entry),
                 written -> {
                     if (current.getAsBoolean()) {
-                        part.owner().failed(Failure.permanent(text + remedy));
+                        then.run();
                     }
                 },
                 failure -> {

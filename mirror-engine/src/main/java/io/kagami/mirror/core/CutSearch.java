@@ -32,7 +32,7 @@ public final class CutSearch {
         /** Ask the source for the end of the epoch; nothing from {@code cut} on is common. */
         record Ask(int epoch, long cut) implements Step {}
 
-        /** Everything below the offset is common. It lies below the log start if the logs diverge in records that are deleted here. */
+        /** Everything below the offset is common. It lies below the log start if the logs diverge in deleted records, and is 0 if they do so at an unknown offset. */
         record Cut(long offset) implements Step {}
 
         /** No Kafka leader answers like this. */
@@ -80,7 +80,13 @@ public final class CutSearch {
             return new Step.Cut(Math.min(asked.cut(), answer.endOffset()));
         }
         Optional<EpochAnswer> ours = local.history().floor(answer.epoch());
-        if (ours.isPresent() && ours.get().epoch() == answer.epoch()) {
+        if (ours.isEmpty() || ours.get().endOffset() <= local.start()) {
+            // The history has no start offset for the oldest epoch, which may have begun anywhere in the deleted
+            // records.
+            boolean overlaps = answer.endOffset() > local.start() || answer.endOffset() >= local.end();
+            return new Step.Cut(overlaps ? 0 : Math.min(asked.cut(), answer.endOffset()));
+        }
+        if (ours.get().epoch() == answer.epoch()) {
             long end = Math.min(answer.endOffset(), ours.get().endOffset());
             return new Step.Cut(Math.min(asked.cut(), end));
         }
@@ -93,7 +99,7 @@ public final class CutSearch {
 
     private static Step lower(Local local, Step.Ask asked, Optional<EpochAnswer> ours) {
         if (ours.isEmpty() || ours.get().endOffset() <= local.start()) {
-            return new Step.Cut(local.start());
+            return new Step.Cut(0);
         }
         if (ours.get().endOffset() >= asked.cut()) {
             return new Step.Cut(asked.cut()); // older than all epochs

@@ -1,5 +1,6 @@
 package io.kagami.mirror.core;
 
+import static io.kagami.mirror.core.PartitionState.UNSETTLED_RECOVER;
 import static io.kagami.mirror.core.Phase.EPOCH_FENCING;
 import static io.kagami.mirror.core.Phase.FAILED;
 import static io.kagami.mirror.core.Phase.LOG_ALIGNMENT;
@@ -39,7 +40,7 @@ public final class Lifecycle {
     /** Targets that may be the first state of a partition. */
     private static final Set<Phase> FROM_NONE = EnumSet.of(LOG_ALIGNMENT, PAUSING, STOPPING, STOPPED, FAILED);
     /** What an alignment remembers of why it was begun, over failures and retries. */
-    private static final Set<Phase> KEPT = EnumSet.of(STOPPED, FAILED, ULE_RECOVERY);
+    private static final Set<Phase> KEPT = EnumSet.of(STOPPED, FAILED, ULE_RECOVERY, UNSETTLED_RECOVER);
 
     static {
         FROM.put(LOG_ALIGNMENT, EnumSet.of(STOPPED, FAILED, PAUSED));
@@ -113,8 +114,8 @@ public final class Lifecycle {
         if (s.previous() == ULE_RECOVERY) {
             return go(s, ULE_RECOVERY, null, 0, null, new Effect.Converge());
         }
-        if (s.previous() == STOPPED) {
-            return go(s, LOG_ALIGNMENT, STOPPED, 0, null, new Effect.Align());
+        if (s.previous() == STOPPED || s.previous() == UNSETTLED_RECOVER) {
+            return go(s, LOG_ALIGNMENT, causeOnRetry(s.previous()), 0, null, new Effect.Align());
         }
         if (s.previous() == FAILED) {
             String text = s.errorMessage() == null ? "the partition had failed before it was paused" : s.errorMessage();
@@ -236,9 +237,9 @@ public final class Lifecycle {
         }
         boolean realign = failure.realign() && (s == null || s.phase() != ULE_RECOVERY);
         Phase before = kept(s) != null ? kept(s) : realign ? LOG_ALIGNMENT : previousOf(s);
+        // A recover that fails does not settle what an earlier alignment has left open.
+        Phase cause = before == UNSETTLED_RECOVER ? LOG_ALIGNMENT : before;
         if (failure.permanent()) {
-            // A recover that fails does not settle what an earlier alignment has left open.
-            Phase cause = recoversFailedAlignment(s) ? LOG_ALIGNMENT : before;
             return go(s, FAILED, cause, -1, failure.text(), new Effect.StopFetch());
         }
         if (s != null && s.phase() == FAILED) {
@@ -251,7 +252,7 @@ public final class Lifecycle {
             String text = policy.maxAttempts() == 0
                     ? failure.text()
                     : failure.text() + " (gave up after " + policy.maxAttempts() + " attempts)";
-            return go(s, FAILED, before, -1, text, new Effect.StopFetch());
+            return go(s, FAILED, cause, -1, text, new Effect.StopFetch());
         }
         return go(
                 s,
@@ -274,8 +275,12 @@ public final class Lifecycle {
             case MIRRORING ->
                 s.previous() == MIRRORING
                         ? go(s, MIRRORING, null, s.retryAttempt(), null, new Effect.Fetch())
-                        : go(s, LOG_ALIGNMENT, kept(s), s.retryAttempt(), toMend(s), new Effect.Align());
+                        : go(s, LOG_ALIGNMENT, causeOnRetry(kept(s)), s.retryAttempt(), toMend(s), new Effect.Align());
         };
+    }
+
+    private static Phase causeOnRetry(Phase kept) {
+        return kept == UNSETTLED_RECOVER ? FAILED : kept;
     }
 
     /**
@@ -355,16 +360,16 @@ public final class Lifecycle {
         return onCommand(s) && s.previous() == FAILED && s.unsettled();
     }
 
-    /**
-     * Whether this alignment may be what is left of a recovery from an unclean election that failed: if so, replicas that are out of sync are
-     * awaited as well.
-     */
+    /** Whether this alignment retries a failed recovery from an unclean election, and so also waits for out-of-sync replicas. */
     public static boolean afterUnclean(PartitionState s) {
-        return s != null && s.phase() == LOG_ALIGNMENT && (s.previous() == ULE_RECOVERY || s.previous() == FAILED);
+        return s != null && s.phase() == LOG_ALIGNMENT && s.previous() == ULE_RECOVERY;
     }
 
     /** Why the alignment that runs, or failed, was begun; null when an ordinary error led to it. */
     private static Phase kept(PartitionState s) {
+        if (recoversFailedAlignment(s)) {
+            return UNSETTLED_RECOVER;
+        }
         boolean aligning = s != null && (s.phase() == LOG_ALIGNMENT || s.phase() == FAILED);
         return aligning && KEPT.contains(s.previous()) ? s.previous() : null;
     }
@@ -373,7 +378,9 @@ public final class Lifecycle {
         if (s == null) {
             return STOPPED; // its run has not begun: what the log holds proves nothing
         }
-        if (kept(s) == STOPPED || (s.phase() == LOG_ALIGNMENT && kept(s) == ULE_RECOVERY)) {
+        if (kept(s) == STOPPED
+                || kept(s) == UNSETTLED_RECOVER
+                || (s.phase() == LOG_ALIGNMENT && kept(s) == ULE_RECOVERY)) {
             return kept(s);
         }
         // states on the way somewhere keep what they came from

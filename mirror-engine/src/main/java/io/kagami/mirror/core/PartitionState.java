@@ -14,6 +14,12 @@ package io.kagami.mirror.core;
  */
 public record PartitionState(
         Phase phase, int stateEpoch, Phase previous, int retryAttempt, String errorMessage, long recoveryIndex) {
+    /**
+     * As {@link #previous}: a retriable failure or a pause has interrupted the recover of an {@link #unsettled} partition. PAUSING is never a previous
+     * state otherwise. A field of its own would change the layout of calls between nodes.
+     */
+    static final Phase UNSETTLED_RECOVER = Phase.PAUSING;
+
     /** The state of a partition that has applied no recover request. */
     public PartitionState(Phase phase, int stateEpoch, Phase previous, int retryAttempt, String errorMessage) {
         this(phase, stateEpoch, previous, retryAttempt, errorMessage, 0);
@@ -33,7 +39,8 @@ public record PartitionState(
         return switch (phase) {
             case LOG_ALIGNMENT -> errorMessage == null;
             case ULE_RECOVERY -> true;
-            case FAILED, PAUSING, PAUSED -> previous == Phase.LOG_ALIGNMENT || previous == Phase.ULE_RECOVERY;
+            case FAILED, PAUSING, PAUSED ->
+                previous == Phase.LOG_ALIGNMENT || previous == Phase.ULE_RECOVERY || previous == UNSETTLED_RECOVER;
             case EPOCH_FENCING, MIRRORING, STOPPING, STOPPED -> false;
         };
     }

@@ -98,10 +98,11 @@ final class FetcherPool {
     }
 
     private Slot slot(PartitionFetch part, Position local, int leaderEpoch) {
-        boolean empty = local.startOffset() == local.endOffset();
+        // The epoch of an empty log matters only if the source still has the records that retention has deleted here.
+        boolean comparable = !local.isEmpty() || local.endOffset() > part.sourceStart();
         long from = part.badBatches().next(local.endOffset(), leaderEpoch);
         // A quarantined batch may have had a later epoch than the last appended one.
-        int lastEpoch = empty || from != local.endOffset() ? -1 : local.lastBatchEpoch();
+        int lastEpoch = comparable && from == local.endOffset() ? local.lastBatchEpoch() : -1;
         return new Slot(from, lastEpoch, leaderEpoch, mirror.config().fetch().partitionBytes());
     }
 

@@ -16,7 +16,7 @@ public interface LocalPartitions {
     /**
      * Where a local log stands.
      *
-     * @param lastBatchEpoch epoch of the last batch, -1 when unknown
+     * @param lastBatchEpoch epoch of the last batch, even if retention has deleted it; -1 when unknown
      * @param leaderEpoch local leader epoch
      */
     record Position(
@@ -25,7 +25,11 @@ public interface LocalPartitions {
             long highWatermark,
             int lastBatchEpoch,
             int leaderEpoch,
-            long sizeInBytes) {}
+            long sizeInBytes) {
+        public boolean isEmpty() {
+            return startOffset == endOffset;
+        }
+    }
 
     /** First offset of the oldest transaction that is open in the local log, -1 when none is or there is no log. */
     default long openTransaction(MirrorPartition partition) {

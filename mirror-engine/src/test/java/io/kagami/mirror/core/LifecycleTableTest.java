@@ -424,6 +424,27 @@ class LifecycleTableTest {
     }
 
     @Test
+    void theRecoverOfAFailedAlignmentStaysUnsettledOverRetriesAndPauses() {
+        PartitionState diverged = new PartitionState(FAILED, 1, LOG_ALIGNMENT, -1, "diverged");
+        PartitionState recovering = next(Lifecycle.onRecover(diverged, Desired.MIRRORING));
+        PartitionState failed = next(Lifecycle.onFailure(recovering, Failure.realign("a"), RetryPolicy.DEFAULT, 0.5));
+        assertThat(failed.unsettled()).isTrue();
+        assertThat(Lifecycle.recoversFailedAlignment(next(Lifecycle.onRetryDue(failed, Desired.MIRRORING))))
+                .isTrue();
+        for (PartitionState interrupted : List.of(recovering, failed)) {
+            PartitionState paused =
+                    next(Lifecycle.onQuiet(next(Lifecycle.onDesired(interrupted, Desired.PAUSED, false, 10))));
+            assertThat(paused.unsettled()).isTrue();
+            assertThat(Lifecycle.recoversFailedAlignment(
+                            next(Lifecycle.onDesired(paused, Desired.MIRRORING, false, 10))))
+                    .isTrue();
+            assertThat(next(Lifecycle.onFailure(interrupted, Failure.permanent("b"), RetryPolicy.DEFAULT, 0.5))
+                            .previous())
+                    .isEqualTo(LOG_ALIGNMENT);
+        }
+    }
+
+    @Test
     void aDivergenceIsFollowedThroughUleRecoveryWhichARestartRunsAgain() {
         Step diverged = (Step) Lifecycle.onDiverged(in(MIRRORING));
         assertThat(diverged.next().phase()).isEqualTo(ULE_RECOVERY);

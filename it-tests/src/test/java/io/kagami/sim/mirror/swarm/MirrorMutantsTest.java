@@ -86,7 +86,7 @@ class MirrorMutantsTest {
                     edit(
                             "mirror/align/Alignment",
                             "then.found(at, common);",
-                            "then.found(at, new Found.Point(at.highWatermark(), at.highWatermark(), 0));")),
+                            "then.found(at, new Found.Point(at.highWatermark(), at.highWatermark(), 0, false));")),
             mutant(
                     "after an unclean election only the ISR is awaited",
                     Invariant.CONSISTENCY,

@@ -2,7 +2,6 @@ package io.kagami.sim.mirror.swarm;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.mirror.core.ConfigRules;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Lifecycle;
@@ -322,13 +321,7 @@ final class MirrorSwarm {
         return broken != null
                 && state != null
                 && topic.partition(number).replicas().contains(broken.id())
-                && (state.phase() == Phase.ULE_RECOVERY
-                        || (Lifecycle.afterUnclean(state)
-                                && ConfigRules.followsUncleanElection(topic.configs())
-                                && !world.auditor
-                                        .stores()
-                                        .ledger(topic.id(), number)
-                                        .isEmpty()));
+                && (state.phase() == Phase.ULE_RECOVERY || Lifecycle.afterUnclean(state));
     }
 
     private boolean hasSource(TopicImage topic) {
