@@ -98,14 +98,18 @@ final class ClusterJoin {
         long term = cluster.quorum().term();
         Optional<BrokerImage> predecessor = inAnotherDirectory(node);
         while (predecessor.isPresent() && !predecessor.get().fenced() && Platform.nanoTime() - deadline < 0) {
-            link.onIdInUse(predecessor.get().registration(), node);
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
-            predecessor = inAnotherDirectory(node);
             Quorum quorum = cluster.quorum();
+            if (quorum.leaderId() < 0) {
+                link.onWaiting(quorum);
+            } else {
+                link.onIdInUse(predecessor.get().registration(), node);
+            }
             if (quorum.leaderId() < 0 || quorum.term() != term) {
                 term = quorum.term();
                 deadline = Platform.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
             }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
+            predecessor = inAnotherDirectory(node);
         }
         try {
             long epoch = await(() -> cluster.changeReplication(new BrokerRegistered(node, cleanEpoch)))

@@ -132,15 +132,16 @@ public final class DiskLoop implements AutoCloseable {
         try {
             List<FullDisks.Disk> full = findFullDisks();
             onReport(cluster.nodeId(), full);
-            if (calls != null && (reportedFull || !full.isEmpty())) {
+            if (calls == null) {
+                // The node is still starting, and should not wait for the write of a reserve.
+                return;
+            }
+            if (reportedFull || !full.isEmpty()) {
                 reportedFull = !full.isEmpty();
                 cluster.image().brokers().all().forEach(broker -> send(broker, full));
             }
-            if (calls != null) {
-                isrs.propose(partitions);
-                // The first check is part of the start, which should not wait for this write.
-                maintainReserves();
-            }
+            isrs.propose(partitions);
+            maintainReserves();
         } catch (RuntimeException e) {
             LOG.error("Checking the free disk space failed; it is retried", e);
         }
