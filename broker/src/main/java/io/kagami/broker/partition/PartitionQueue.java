@@ -84,11 +84,11 @@ final class PartitionQueue implements Executor {
             tasks.add(task);
         }
         if (first) {
-            loop.schedule(this::takeTurn);
+            scheduleTurn(loop);
         }
     }
 
-    private void takeTurn() {
+    private void takeTurn(PartitionLoop current) {
         Runnable task;
         synchronized (tasks) {
             task = tasks.getFirst();
@@ -104,8 +104,21 @@ final class PartitionQueue implements Executor {
                 more = !tasks.isEmpty();
             }
             if (more) {
-                loop.schedule(this::takeTurn);
+                scheduleNextTurn(current);
             }
         }
+    }
+
+    /** The queue may have moved to a loop that has ended. The current one does not end before its turns. */
+    private void scheduleNextTurn(PartitionLoop current) {
+        try {
+            scheduleTurn(loop);
+        } catch (RejectedExecutionException ended) {
+            scheduleTurn(current);
+        }
+    }
+
+    private void scheduleTurn(PartitionLoop on) {
+        on.schedule(() -> takeTurn(on));
     }
 }

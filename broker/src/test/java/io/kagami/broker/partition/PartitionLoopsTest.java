@@ -73,4 +73,19 @@ class PartitionLoopsTest {
         assertThat(order).hasSize(PartitionLoop.CLIENT_TASKS_MAX + 1).startsWith("other");
         assertThat(loops.queued()).isZero();
     }
+
+    @Test
+    void aQueueThatMovesToAClosedLoopStillRunsItsTasks() {
+        PartitionLoop closed = loops.assign(DISK_B);
+        closed.close();
+        PartitionQueue queue = queue(DISK_A);
+        queue.execute(() -> {
+            thaw.join();
+            queue.moveTo(closed);
+        });
+        CompletableFuture<Void> last = queue.submit(() -> {});
+        thaw.complete(null);
+        loops.close();
+        assertThat(last).isCompleted();
+    }
 }
