@@ -198,13 +198,15 @@ public final class Auditor {
         return statesOffline;
     }
 
-    /** False on a node that has not heard of the last election. */
+    /** False on a node that has not heard of the last election, or of the deletion of the topic. */
     private boolean isNewest(TopicImage topic, int number) {
         TopicImage newest = newestOfPartitions.topics().get(topic.name());
-        return newest == null
-                || number >= newest.partitions()
-                || newest.partition(number).electedEpoch()
-                        <= topic.partition(number).electedEpoch();
+        return newest != null
+                && newest.id().equals(topic.id())
+                && newest.incarnation() == topic.incarnation()
+                && (number >= newest.partitions()
+                        || newest.partition(number).electedEpoch()
+                                <= topic.partition(number).electedEpoch());
     }
 
     /** A receipt is judged when the logs have been read, and only while its stop is the topic's last command. */
