@@ -19,6 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Logs with holes, with a start in the middle of a batch, and with transactions keep their offsets and bytes. */
 @ExtendWith(Sources.class)
+@FullTier
 class CompactedAndTransactionalIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 

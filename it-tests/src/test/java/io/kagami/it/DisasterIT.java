@@ -27,6 +27,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
 /** A disaster as a user lives it, following docs/disaster-recovery.md: the source dies under load, work goes on here, and it goes back both ways. */
+@FullTier
 class DisasterIT {
     private static final String TOPIC = "orders";
     private static final String GROUP = "billing";

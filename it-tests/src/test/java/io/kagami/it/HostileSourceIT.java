@@ -30,6 +30,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * where the source does. The letters are rows of a list of failures of mirrors.
  */
 @Execution(ExecutionMode.CONCURRENT)
+@FullTier
 class HostileSourceIT extends OnScriptedSource {
     private static final int HARD_MAX = 4 << 20;
 
