@@ -23,6 +23,7 @@
     <module>broker</module>
     <module>cli</module>
     <module>it-tests</module>
+    <module>.spotless.xml</module>
   </modules>
 
   <properties>
@@ -183,8 +184,8 @@
           <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>2.44.5</version>
           <configuration>
             <java>
+              <!-- also removes unused imports -->
               <palantirJavaFormat><version>${palantir.version}</version></palantirJavaFormat>
-              <removeUnusedImports/>
               <importOrder/>
               <trimTrailingWhitespace/>
               <endWithNewline/>
@@ -219,10 +220,6 @@
             </configuration>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId>
-        <executions><execution><goals><goal>check</goal></goals><phase>process-sources</phase></execution></executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId>

@@ -2,7 +2,7 @@
 FROM maven:3.9-eclipse-temurin-17 AS build
 WORKDIR /src
 COPY . .
-RUN mvn -B -q -pl cli -am package -Dmaven.test.skip=true -Dspotless.check.skip=true
+RUN mvn -B -q -pl cli -am package -Dmaven.test.skip=true
 
 FROM eclipse-temurin:17-jre
 RUN useradd --uid 10001 --create-home kagami && mkdir /data && chown kagami /data
