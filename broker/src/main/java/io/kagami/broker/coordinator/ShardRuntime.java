@@ -50,6 +50,8 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     private static final long CLOCK_SET_MS = 1_000;
 
     private static final long COMMIT_RETRY_MS = 100;
+    private static final long LOAD_RETRY_MS_MIN = 1_000;
+    private static final long LOAD_RETRY_MS_MAX = 60_000;
 
     private enum Phase {
         LOADING,
@@ -80,6 +82,7 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     private CommitQueue commits;
     private long lastToken;
     private int renewal;
+    private long loadRetryMs = LOAD_RETRY_MS_MIN;
     private boolean appending;
     private boolean draining;
     private Future<?> alarm;
@@ -287,8 +290,10 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     private ShardUnavailable refusal() {
         return switch (fenced() ? Phase.CLOSED : phase) {
             case READY -> commits.size() < WAITING_MAX ? null : overloaded();
-            case LOADING -> new ShardUnavailable(Errors.COORDINATOR_LOAD_IN_PROGRESS, name() + " is being loaded");
-            case FAILED -> new ShardUnavailable(Errors.COORDINATOR_NOT_AVAILABLE, trouble);
+            case LOADING, FAILED ->
+                trouble == null
+                        ? new ShardUnavailable(Errors.COORDINATOR_LOAD_IN_PROGRESS, name() + " is being loaded")
+                        : new ShardUnavailable(Errors.COORDINATOR_NOT_AVAILABLE, trouble);
             case CLOSED -> new ShardUnavailable(Errors.NOT_COORDINATOR, name() + " has moved or is closing");
         };
     }
@@ -507,7 +512,6 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
         renewal = partition.renewals();
         shard = fresh(share);
         commits = new CommitQueue(partition, tenure, task -> post(() -> guard(task)), this::onCommitFailed);
-        trouble = null;
         loadSome(null);
     }
 
@@ -534,15 +538,39 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
                 return;
             }
         } catch (RuntimeException e) {
-            phase = Phase.FAILED;
-            trouble = name() + " cannot be read, and what it holds is not available: "
-                    + Causes.of(e).getMessage() + ". To go on without it, stop the broker, remove the directory "
-                    + name() + " and start";
-            LOG.atError().addKeyValue("partition", name()).setCause(e).log(trouble);
-            drain();
+            onLoadFailed(e);
             return;
         }
+        trouble = null;
+        loadRetryMs = LOAD_RETRY_MS_MIN;
         awaitCommit(load);
+    }
+
+    /** A read error can be transient, so the load is repeated with a backoff. The trouble is reported until it succeeds. */
+    private void onLoadFailed(RuntimeException failure) {
+        phase = Phase.FAILED;
+        String text = name() + " cannot be read, and what it holds is not available: "
+                + Causes.of(failure).getMessage()
+                + ". The load is retried. To go on without it, stop the broker, remove the directory " + name()
+                + " and start";
+        if (!text.equals(trouble)) {
+            LOG.atError().addKeyValue("partition", name()).setCause(failure).log(text);
+        }
+        trouble = text;
+        S failed = shard;
+        try {
+            timers.in(
+                    loadRetryMs,
+                    () -> post(() -> {
+                        if (phase == Phase.FAILED && shard == failed) {
+                            beginLoad();
+                        }
+                    }));
+        } catch (RejectedExecutionException e) {
+            unload(); // the broker stops
+        }
+        loadRetryMs = Math.min(2 * loadRetryMs, LOAD_RETRY_MS_MAX);
+        drain();
     }
 
     /** The end of the log may be above the high watermark. Nothing is appended meanwhile, so a failed wait is simply repeated. */

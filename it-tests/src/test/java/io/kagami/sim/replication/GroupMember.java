@@ -20,8 +20,8 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** The only member of a consumer group. It commits rising offsets, and reads each back. */
 final class GroupMember extends Workload {
-    private static final String GROUP = "group";
-    private static final byte GROUP_KEY = 0;
+    static final String GROUP = "group";
+    static final byte GROUP_KEY = 0;
 
     /** The last version with topic names. */
     private static final int OFFSETS_VERSION = 9;

@@ -10,6 +10,7 @@ import io.kagami.sim.client.Admin;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
@@ -20,6 +21,7 @@ import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -131,6 +133,25 @@ class ReplicationScenariosTest {
             world.sleep(WAIT_MS);
             controller.start();
             world.await(WAIT_MS, emptied::ready, () -> Health.describe(world));
+        });
+    }
+
+    @Test
+    void aCoordinatorLoadsItsLogAgainAfterAReadError() {
+        simulate(3, () -> {
+            GroupMember member = new GroupMember(world, PARTITION, () -> false);
+            member.start();
+            world.await(WAIT_MS, () -> member.progressedSince(0), member::lastFailure);
+            Node coordinator = world.node(client.coordinator(GroupMember.GROUP_KEY, GroupMember.GROUP));
+            world.nodes()
+                    .forEach(node ->
+                            node.data().under(Topic.GROUP_METADATA_TOPIC_NAME).fail(DiskCall.READ::equals));
+            coordinator.kill();
+            world.sleep(20_000);
+            long repairedMs = world.scheduler().nowMs();
+            assertThat(member.progressedSince(repairedMs - 15_000)).isFalse();
+            world.nodes().forEach(node -> node.data().repair());
+            world.await(WAIT_MS, () -> member.progressedSince(repairedMs), member::lastFailure);
         });
     }
 }
