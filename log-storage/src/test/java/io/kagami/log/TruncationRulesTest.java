@@ -205,6 +205,36 @@ class TruncationRulesTest {
         assertThat(failures).isGreaterThan(15);
     }
 
+    @Test
+    void aDiskErrorAnywhereInATruncationOnlyTakesTheLogOffline() throws IOException {
+        AtomicInteger left = new AtomicInteger();
+        for (int failing = 1; left.get() <= 0; failing++) {
+            left.set(failing);
+            inDirectory(root -> {
+                FaultyDisk disk = new FaultyDisk();
+                FileLogDirectory directory = open(disk, root);
+                PartitionLog log = log(directory);
+                // The indexes have entries above the new end, so they are rebuilt.
+                log.reconfigure(new LogOptions(1 << 20, Long.MAX_VALUE, 0, 4096));
+                for (int offset = 0; offset < 80; offset += 2) {
+                    log.appendMirrored(two(offset, 1));
+                }
+                disk.broken = (op, path) -> left.decrementAndGet() == 0;
+                try {
+                    log.truncateTo(2);
+                } catch (StorageFault fault) {
+                    assertThat(log.offline()).isTrue();
+                    disk.broken = (op, path) -> false;
+                    log.retire();
+                    directory.heal(0);
+                    log(directory).truncateTo(2);
+                }
+                assertThat(log(directory).view().endOffset()).isEqualTo(2);
+                CrashTest.abandon(directory);
+            });
+        }
+    }
+
     /** Idempotent batches and a transaction here and there; whether the disk failed. */
     private static boolean fill(PartitionLog log, List<ByteBuffer> accepted) {
         int[] sequence = new int[2];

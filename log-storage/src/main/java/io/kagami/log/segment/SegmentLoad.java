@@ -64,19 +64,29 @@ public final class SegmentLoad {
     /** @param nextOffset least offset the first batch may have */
     public Loaded load(long baseOffset, long nextOffset, Mode mode) throws IOException {
         Segment segment = Segment.open(disk, directory, baseOffset, settings, mode.growing(), nowMs);
+        List<Aborted> aborted = new ArrayList<>();
         try {
-            return scan(segment, Math.max(baseOffset, nextOffset), mode);
+            IndexCheck check = new IndexCheck(segment);
+            Loaded scanned = scan(segment, Math.max(baseOffset, nextOffset), mode, check, aborted);
+            if (!check.fits()) {
+                Segment stale = segment;
+                segment = null; // The rebuild releases it, also if it fails.
+                segment = rebuildIndexes(stale, stale.size(), mode);
+            }
+            segment.aborted().replaceWith(merged(segment.aborted().entries(), aborted));
+            return new Loaded(segment, scanned.endOffset(), scanned.faultyBytes(), scanned.fault());
         } catch (IOException | RuntimeException e) {
-            segment.release();
+            if (segment != null) {
+                segment.release();
+            }
             throw e;
         }
     }
 
-    private Loaded scan(Segment segment, long nextOffset, Mode mode) throws IOException {
+    private Loaded scan(Segment segment, long nextOffset, Mode mode, IndexCheck check, List<Aborted> aborted)
+            throws IOException {
         long fileBytes = segment.log().size();
         BatchScan scan = new BatchScan(segment.log()::read, 0, Math.min(fileBytes, Integer.MAX_VALUE));
-        IndexCheck check = new IndexCheck(segment);
-        List<Aborted> aborted = new ArrayList<>();
         long end = nextOffset;
         String fault = null;
         while (scan.next()) {
@@ -107,9 +117,7 @@ public final class SegmentLoad {
             segment.log().force(); // or another power cut could bring the bytes back, behind batches appended meanwhile
         }
         segment.publish(valid);
-        Segment whole = check.fits() ? segment : rebuildIndexes(segment, valid, mode);
-        whole.aborted().replaceWith(merged(whole.aborted().entries(), aborted));
-        return new Loaded(whole, end, fileBytes - valid, fault);
+        return new Loaded(segment, end, fileBytes - valid, fault);
     }
 
     private static String fault(Segment segment, BatchScan scan, long nextOffset, Mode mode) throws IOException {
