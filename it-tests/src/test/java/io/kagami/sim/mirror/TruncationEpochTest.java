@@ -8,6 +8,7 @@ import io.kagami.sim.Simulation;
 import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.world.Node;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -52,6 +53,25 @@ class TruncationEpochTest extends PartitionScenarios {
                         .as("leader epoch after %s", cause)
                         .isGreaterThan(epoch);
             }
+        });
+    }
+
+    @Test
+    void aFollowerDoesNotFetchWhatItsLeaderIsStillTruncating() {
+        simulate(1, 3, () -> {
+            world.source.holes = 0;
+            mirror(4);
+            world.allowTruncation("t0");
+            world.leader("t0", 0).data().slow(500);
+
+            world.source.nodes.get(source.leader).disconnect();
+            source.crash(2);
+            produce(4);
+
+            world.awaitEqual();
+            assertThat(world.world.nodes()).allSatisfy(node -> assertThat(
+                            world.auditor.log(node.id(), world.topic("t0"), 0).truncations())
+                    .isEqualTo(1));
         });
     }
 

@@ -57,6 +57,10 @@ final class FollowerReader {
         }
         int tenure = replica.tenure();
         Errors fenced = EpochAnswers.fence(wanted.currentLeaderEpoch(), replica.leaderEpoch());
+        // The epoch rises before a pending truncation is applied, and the role follows after it.
+        if (fenced == Errors.NONE && replica.role().image().leaderEpoch() < wanted.currentLeaderEpoch()) {
+            fenced = Errors.UNKNOWN_LEADER_EPOCH;
+        }
         LogView view = replica.view();
         // The view must be of the requested epoch: a former leader truncates its log.
         if (fenced == Errors.NONE && (tenure == Partition.NOT_LEADER || tenure != replica.tenure())) {
