@@ -48,14 +48,26 @@ final class PartitionRecords implements RecordLog {
 
     @Override
     public Scan scan() {
-        LogView view = partition.view();
-        return new LogScan(partition::view, view.startOffset(), view.endOffset());
+        LogView view = leaderView();
+        return new LogScan(this::leaderView, view.startOffset(), view.endOffset());
+    }
+
+    /** The log of a former leader may be truncated or deleted. */
+    private LogView leaderView() {
+        if (partition.tenure() != tenure) {
+            throw notLeader();
+        }
+        return partition.view();
+    }
+
+    private static NotLeaderOrFollowerException notLeader() {
+        return new NotLeaderOrFollowerException("This broker no longer leads it.");
     }
 
     @Override
     public CompletionStage<Long> append(List<StoreRow> rows) {
         if (partition.tenure() != tenure) {
-            return CompletableFuture.failedFuture(new NotLeaderOrFollowerException("This broker no longer leads it."));
+            return CompletableFuture.failedFuture(notLeader());
         }
         if (partition.underMinIsr()) {
             return CompletableFuture.failedFuture(
