@@ -10,6 +10,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorError;
 import io.kagami.sim.Simulation;
+import io.kagami.sim.source.SourceLog;
 import java.util.Map;
 import org.assertj.core.groups.Tuple;
 import org.junit.jupiter.api.Test;
@@ -136,6 +137,40 @@ class DeletedDivergenceTest extends PartitionScenarios {
             source.trim(6);
             world.await("the new records", () -> copy().end() == source.end);
             assertLedger(tuple(Kind.RETENTION_GAP, 0L, 5L), tuple(Kind.TRUNCATED, 6L, 6L));
+        });
+    }
+
+    @Test
+    void anEpochThatTheSourceNeverHadMayBeginBelowTheEndOfItsOlderOne() {
+        simulate(() -> {
+            mirrorSixBatches();
+            SourceLog formerLeader = source.copy();
+            world.source.elect(source);
+            append(4);
+            world.await("the deletion", () -> copy().start() == 10);
+            world.allowTruncation("t0");
+
+            formerLeader.appendBatch(2, 20);
+            formerLeader.lead(source.leader, source.epoch + 1 - formerLeader.epoch);
+            source.become(formerLeader);
+            append(5);
+
+            assertCopiedAgainFromTheSourceStart();
+        });
+    }
+
+    @Test
+    void aShorterEpochThatIsStillOpenHasDivergedAtAnUnknownOffset() {
+        simulate(() -> {
+            mirrorUntilExpired();
+            world.allowTruncation("t0");
+            ok(world.operator.pause("t0"));
+            source.crash(3);
+            append(2);
+
+            ok(world.operator.resume("t0"));
+
+            assertCopiedAgainFromTheSourceStart();
         });
     }
 

@@ -154,7 +154,8 @@ public final class SourceLog {
         return copy;
     }
 
-    private void become(SourceLog other) {
+    /** Takes over the records, epochs and leader of another replica. */
+    public void become(SourceLog other) {
         history.clear();
         history.putAll(other.history);
         epochStarts.clear();

@@ -97,7 +97,11 @@ final class DivergenceFinder {
         } else if (step instanceof Step.Ask request) {
             Step next = CutSearch.next(local, request, response.epochEnd());
             if (next instanceof Step.Cut cut) {
-                compare(new Search(id, local, response.sourceStart(), cut.offset(), true, then));
+                // An epoch that is still open has no fixed end: the source may have written since it lost records.
+                boolean open = request.epoch()
+                        == source.leader(id.topic(), id.partition()).epoch();
+                boolean unknown = open && cut.offset() < request.cut() && cut.offset() <= local.start();
+                compare(new Search(id, local, response.sourceStart(), unknown ? 0 : cut.offset(), true, then));
             } else {
                 step(id, local, next, then);
             }

@@ -81,10 +81,8 @@ public final class CutSearch {
         }
         Optional<EpochAnswer> ours = local.history().floor(answer.epoch());
         if (ours.isEmpty() || ours.get().endOffset() <= local.start()) {
-            // The history has no start offset for the oldest epoch, which may have begun anywhere in the deleted
-            // records.
-            boolean overlaps = answer.endOffset() > local.start() || answer.endOffset() >= local.end();
-            return new Step.Cut(overlaps ? 0 : Math.min(asked.cut(), answer.endOffset()));
+            // The oldest epoch of the history may have begun anywhere in the deleted records.
+            return new Step.Cut(0);
         }
         if (ours.get().epoch() == answer.epoch()) {
             long end = Math.min(answer.endOffset(), ours.get().endOffset());

@@ -189,10 +189,10 @@ class CutSearchTest {
     }
 
     @Test
-    void anOlderEpochThatReachesIntoTheLogDivergesAtAnUnknownOffset() {
+    void anEpochOlderThanTheHistoryDivergesAtAnUnknownOffset() {
         Local local = new Local(6, 9, 5, epoch -> Optional.of(new EpochAnswer(Math.min(epoch, 5), epoch >= 5 ? 9 : 6)));
         Step.Ask ask = (Step.Ask) CutSearch.begin(local, Long.MAX_VALUE);
         assertThat(CutSearch.next(local, ask, new EpochAnswer(3, 8))).isEqualTo(new Step.Cut(0));
-        assertThat(CutSearch.next(local, ask, new EpochAnswer(3, 4))).isEqualTo(new Step.Cut(4));
+        assertThat(CutSearch.next(local, ask, new EpochAnswer(3, 4))).isEqualTo(new Step.Cut(0));
     }
 }
