@@ -49,7 +49,7 @@ public final class Auditor {
     /** A node's partitions get an image before the node publishes it. Null while no node is ready. */
     private ClusterImage newestOfPartitions;
 
-    private boolean statesOffline;
+    private int statesFollowed;
 
     private boolean auditing;
     private long inFlightMs = 1_500;
@@ -62,7 +62,17 @@ public final class Auditor {
         this.world = world;
         this.source = source;
         this.claims = new Claims(this, source);
+        world.onImage(this::notePermits);
         tick();
+    }
+
+    /** A command's permits may be replaced by the next command's between two audits. */
+    private void notePermits(ClusterImage published) {
+        for (TopicImage topic : published.topics().values()) {
+            for (int number = 0; number < topic.partitions() && topic.mirror() != null; number++) {
+                partition(topic, number).notePermits(topic);
+            }
+        }
     }
 
     private void tick() {
@@ -142,7 +152,7 @@ public final class Auditor {
                     .filter(Objects::nonNull)
                     .max(Comparator.comparingLong(ClusterImage::index))
                     .orElse(null);
-            statesOffline = false;
+            statesFollowed = 0;
             ready.forEach(node -> look(node, sightings));
             sightings.sort(Comparator.comparing(sighting -> !sighting.leads()));
             sightings.forEach(sighting ->
@@ -165,10 +175,7 @@ public final class Auditor {
                     number < topic.partitions() && (store || !topic.name().startsWith("__"));
                     number++) {
                 Partition replica = table.replica(topic.name(), number).orElse(null);
-                statesOffline |= replica != null
-                        && !replica.readable()
-                        && topic.name().equals(OwnTopics.MIRROR_STATE)
-                        && topic.partition(number).leader() == node.id();
+
                 if (replica == null
                         || !replica.readable()
                         || !replica.topicId().equals(topic.id())
@@ -188,14 +195,16 @@ public final class Auditor {
                     sightings.add(new Sighting(node, topic, replica, log, change, leads));
                 } else if (leads) {
                     stores.follow(new TopicPartition(topic.name(), number), log);
+                    statesFollowed += topic.name().equals(OwnTopics.MIRROR_STATE) ? 1 : 0;
                 }
             }
         }
     }
 
-    /** Whether the leader of a state log is offline, so that {@link Stores} may lack the last records that it committed. */
+    /** Whether a state log has no leader that could be read, so that {@link Stores} may lack the last records that it committed. */
     boolean statesOffline() {
-        return statesOffline;
+        TopicImage states = newestOfPartitions.topics().get(OwnTopics.MIRROR_STATE);
+        return states != null && statesFollowed < states.partitions();
     }
 
     /** False on a node that has not heard of the last election, or of the deletion of the topic. */

@@ -61,6 +61,7 @@ final class PartitionAudit {
     private long ledAtMs = -1;
     private PartitionState lastState;
     private long highestVisible;
+    private long highestStart;
     private boolean permitted;
     private boolean readOnly;
     /** The check of a release waits while a state log is offline. */
@@ -80,10 +81,14 @@ final class PartitionAudit {
         return leader;
     }
 
+    void notePermits(TopicImage image) {
+        permitted |= !Collections.disjoint(image.permits(), TRUNCATING)
+                || "true".equals(image.configs().get(ConfigRules.UNCLEAN_ELECTION));
+    }
+
     void check(Sighting now) {
         topic = now.topic();
-        permitted |= !Collections.disjoint(topic.permits(), TRUNCATING)
-                || "true".equals(topic.configs().get(ConfigRules.UNCLEAN_ELECTION));
+        notePermits(topic);
         boolean writable = !topic.partition(number).mirroring().readOnly();
         PartitionState state = auditor.stores().state(topic, number);
         lastWritableMs = writable ? source.env.nowMs() : lastWritableMs;
@@ -220,7 +225,7 @@ final class PartitionAudit {
             require(
                     at.removed()
                             || deleted
-                            || isReplacedWithoutTrace(at)
+                            || isReplacedWithoutTrace(at, added)
                             || auditor.stores().inLedger(topic.id(), number, Math.max(from, at.base()), at.next() - 1),
                     Invariant.NO_SILENT_GAP,
                     () -> "continues with " + added + " and lacks " + skipped);
@@ -231,8 +236,8 @@ final class PartitionAudit {
                 () -> "has " + previous + " and gets " + added + " of another history");
     }
 
-    /** The documented limit: the source replaced mirrored batches, and has deleted everything that could have been compared with them. */
-    private boolean isReplacedWithoutTrace(Batch skipped) {
+    /** The documented limits: the source replaced mirrored batches, and one side has deleted everything that could have been compared. */
+    private boolean isReplacedWithoutTrace(Batch skipped, Batch added) {
         long sourceStart = source.origins(topic.name(), topic.sourceTopicId(), number).stream()
                 .mapToLong(log -> log.start)
                 .max()
@@ -240,7 +245,15 @@ final class PartitionAudit {
         List<Batch> replaced = copied.tailMap(skipped.base(), false).values().stream()
                 .filter(batch -> !descendsFrom(batch, skipped))
                 .toList();
-        return !replaced.isEmpty() && replaced.stream().allMatch(batch -> batch.next() <= sourceStart);
+        long epochEnd = added.epoch() == skipped.epoch() ? Long.MAX_VALUE : added.base();
+        List<Batch> rewritten = replaced.stream()
+                .filter(batch -> batch.epoch() == skipped.epoch() && batch.base() < epochEnd)
+                .toList();
+        return allEndBy(replaced, sourceStart) || allEndBy(rewritten, highestStart);
+    }
+
+    private static boolean allEndBy(List<Batch> batches, long offset) {
+        return !batches.isEmpty() && batches.stream().allMatch(batch -> batch.next() <= offset);
     }
 
     private static boolean descendsFrom(Batch batch, Batch ancestor) {
@@ -305,6 +318,7 @@ final class PartitionAudit {
             leaderTruncations = log.truncations();
         }
         leaderStart = log.start();
+        highestStart = Math.max(highestStart, leaderStart);
         long highWatermark = now.replica().highWatermark();
         highestVisible = Math.max(highestVisible, highWatermark);
         for (Stored batch :
@@ -415,11 +429,13 @@ final class PartitionAudit {
             return;
         }
         long offset = commit.value().offset();
+        // A leader that is stopping or has crashed may have shown more than the last audit saw.
+        boolean unaudited = ledAtMs < source.env.nowMs();
         // A log that begins anew shows nothing until its first batch, in which the offset may lie, is replicated.
         boolean beginsAnew = leader.batches().isEmpty()
                 || offset < leader.batches().firstEntry().getValue().next();
         require(
-                offset <= highestVisible || beginsAnew,
+                offset <= highestVisible || beginsAnew || unaudited,
                 Invariant.SYNCED_OFFSETS,
                 () -> "is visible up to " + highestVisible + " and gets " + commit);
         require(

@@ -4,15 +4,24 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterSnapshot;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.PartitionImage;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Checks every image that a node publishes. */
 final class MetadataAuditor {
     private final Map<Long, Integer> hashes = new HashMap<>();
+
+    private final List<Consumer<ClusterImage>> listeners = new ArrayList<>();
+
+    void listen(Consumer<ClusterImage> listener) {
+        listeners.add(listener);
+    }
 
     void check(ClusterImage image) {
         int hash = Arrays.hashCode(ClusterSnapshot.encode((ClusterState) image));
@@ -20,6 +29,7 @@ final class MetadataAuditor {
         Violation.require(
                 known == null || known == hash, Invariant.METADATA, () -> "Two images have the index " + image.index());
         if (known == null) {
+            listeners.forEach(listener -> listener.accept(image));
             image.topics().values().forEach(topic -> topic.partitionImages()
                     .forEach(partition -> check(image, partition)));
         }

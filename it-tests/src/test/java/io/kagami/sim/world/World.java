@@ -73,6 +73,11 @@ public final class World {
         return scheduler;
     }
 
+    /** The listener gets each image once, when the first node publishes it. It must not wait. */
+    public void onImage(Consumer<ClusterImage> listener) {
+        metadata.listen(listener);
+    }
+
     public Network network() {
         return network;
     }
