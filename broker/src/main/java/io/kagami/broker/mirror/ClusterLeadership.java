@@ -1,6 +1,7 @@
 package io.kagami.broker.mirror;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.CurrentImage;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.Leaderless;
 import io.kagami.broker.core.cluster.OwnTopics;
@@ -11,6 +12,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 
 /** The roles according to the metadata. A mirror's coordinator is the leader of the partition of {@code __mirror_state} that its name hashes to. */
 record ClusterLeadership(Cluster cluster) implements Leadership {
@@ -97,6 +99,16 @@ record ClusterLeadership(Cluster cluster) implements Leadership {
         return Leaderless.remedy(
                 partitions.stream().flatMap(id -> image(id).stream()).toList(),
                 cluster.image().brokers());
+    }
+
+    @Override
+    public long metadataIndex() {
+        return cluster.image().index();
+    }
+
+    @Override
+    public CompletionStage<?> catchUp() {
+        return new CurrentImage(cluster).get();
     }
 
     @Override

@@ -34,6 +34,7 @@ import io.kagami.protocol.client.Reply;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.world.Machine;
 import io.kagami.sim.world.MachineProcess;
+import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
@@ -66,6 +67,7 @@ public final class Operator {
     private final Machine machine;
     private final MachineProcess process;
     private final EventLoopGroup loops;
+    private Node only;
 
     /** How a run of the CLI ended. */
     public record CliResult(int exitCode, String out, String err) {
@@ -247,11 +249,22 @@ public final class Operator {
         return new MirrorTopicsRequest(mirror, List.of(topics.split(",", -1)), List.of(), options);
     }
 
+    /** Sends the requests of {@code commands} to this node only. */
+    public void via(Node node, Runnable commands) {
+        only = node;
+        try {
+            commands.run();
+        } finally {
+            only = null;
+        }
+    }
+
     public <B extends Body> B send(PrivateApi api, Body request, Class<B> type) {
         auditor.audit();
         world.note(process, api.wireName() + " " + request);
-        ClientOptions options = new ClientOptions(
-                world.bootstrapServers(), "operator", REQUEST_TIMEOUT, CONNECT_TIMEOUT, -1, FRAME_BYTES_MAX);
+        List<String> servers = only == null ? world.bootstrapServers() : List.of(only.address(Node.PORT));
+        ClientOptions options =
+                new ClientOptions(servers, "operator", REQUEST_TIMEOUT, CONNECT_TIMEOUT, -1, FRAME_BYTES_MAX);
         B response = process.call(() -> {
             try (ClusterClient client = new NettyClusterClient(options, loops);
                     Reply reply = client.sendToAny(PrivateMessages.request(api, request))

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.sim.Simulation;
+import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -104,6 +106,81 @@ class ReadinessTest {
             world.source.produce(world.source.log("t0", 0), 3);
             world.restartAll();
             world.awaitEqual();
+        });
+    }
+
+    @Test
+    void aNodeThatMissedTheRecoverTrustsTheSourceAgain() {
+        simulate(1, 3, Map.of("mirror.state.topic.num.partitions", "1"), world -> {
+            mirror(world, "t0", "t1", "t2");
+            world.source.impostor(true);
+            world.run(5_000);
+            world.source.impostor(false);
+            Node coordinator = world.leader("__mirror_state", 0);
+            Node absent = world.world.node(coordinator.id() % 3 + 1);
+            absent.metadata().hang(call -> true);
+            world.await("the fencing", () -> !world.auditor.image().brokers().isActive(absent.id()));
+
+            world.operator.via(coordinator, () -> ok(world.operator.recover("all")));
+            absent.metadata().repair();
+
+            world.run(15_000);
+            assertThat(findings(world, "all")).isEmpty();
+        });
+    }
+
+    @Test
+    void aTopicThatIsDiscoveredDuringTheCheckIsNotOverlooked() {
+        simulate(world -> {
+            mirror(world, "t0");
+            world.source.longLink(400, 100, 100);
+            world.source.produce(world.source.create("t1", 1).partitions.get(0), 3);
+
+            for (int checks = 0; checks < 10; checks++) {
+                CheckClusterMirrorResponse check = world.operator.check("all");
+                assertThat(check.topics() == 2 || !check.findings().isEmpty())
+                        .as("%s", check)
+                        .isTrue();
+            }
+        });
+    }
+
+    @Test
+    void theAgeOfAMeasurementSurvivesAJumpOfTheClockWhileANodeIsAwaited() {
+        simulate(1, 3, Map.of("mirror.state.topic.num.partitions", "1"), world -> {
+            mirror(world, "t0", "t1", "t2");
+            Node coordinator = world.leader("__mirror_state", 0);
+            world.world.node(coordinator.id() % 3 + 1).process().pause();
+            for (long afterMs = 700; afterMs < 15_000; afterMs += 1_000) {
+                long offsetMs = -1_000 * afterMs;
+                world.world
+                        .scheduler()
+                        .after(afterMs, () -> coordinator.machine().setClock(offsetMs));
+            }
+
+            world.operator.via(
+                    coordinator, () -> assertThat(world.operator.describe().topics())
+                            .flatMap(MirrorMessages.MirrorTopicDescription::partitions)
+                            .filteredOn(partition -> partition.lag() == 0)
+                            .isNotEmpty()
+                            .allSatisfy(partition ->
+                                    assertThat(partition.measuredAgoMs()).isBetween(2_000L, 10_000L)));
+        });
+    }
+
+    @Test
+    void aDeposedCoordinatorDoesNotReportThatThereIsNothingToDo() {
+        simulate(1, 3, Map.of("mirror.state.topic.num.partitions", "1"), world -> {
+            mirror(world, "t0");
+            Node deposed = world.leader("__mirror_state", 0);
+            deposed.metadata().hang(call -> true);
+            world.await(
+                    "a successor",
+                    () -> world.topic("__mirror_state").partition(0).leader() != deposed.id());
+            world.operator.via(world.leader("__mirror_state", 0), () -> ok(world.operator.pause("t0")));
+
+            world.operator.via(deposed, () -> assertThat(Operator.errorOf(world.operator.resume("t0")))
+                    .isNotZero());
         });
     }
 }

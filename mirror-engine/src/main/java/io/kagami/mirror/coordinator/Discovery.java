@@ -76,7 +76,11 @@ final class Discovery {
 
     /** Starts a round now, or directly after the running one. */
     void run() {
-        if (closed || source.isWrongCluster()) {
+        if (closed) {
+            return;
+        }
+        if (source.isWrongCluster()) {
+            schedule(RETRY_MAX_MS); // Another node's recover command can end this.
             return;
         }
         if (running) {

@@ -43,10 +43,11 @@ final class ReadinessCheck {
     private final Discovery discovery;
     private final CompletableFuture<CheckClusterMirrorResponse> response;
     private final TopicSelector selected;
-    private final TopicSelection selection;
+    private final StopRequest request;
     private final long maxLagMs;
-    private final List<LocalTopic> active;
     private final List<MirrorFinding> findings = new ArrayList<>();
+    private TopicSelection selection;
+    private List<LocalTopic> active;
     private boolean sourceRead;
 
     /** @throws Refused if a pattern is invalid */
@@ -66,9 +67,14 @@ final class ReadinessCheck {
         this.mirror = mirror;
         this.source = source;
         this.syncs = syncs;
-        this.selection = TopicSelection.of(mirror, request.topics(), request.exclude());
+        this.request = request;
         this.maxLagMs = maxLagMs;
-        this.active = selection.topics().stream()
+        select();
+    }
+
+    private void select() {
+        selection = TopicSelection.of(mirror, request.topics(), request.exclude());
+        active = selection.topics().stream()
                 .filter(topic -> topic.desired() != Desired.STOPPED)
                 .toList();
     }
@@ -100,6 +106,7 @@ final class ReadinessCheck {
             return;
         }
         sourceRead = true;
+        select(); // Discovery may have started a topic in the meantime.
         if (problem != null) {
             add(Severity.ERROR, "SOURCE", problem);
         }

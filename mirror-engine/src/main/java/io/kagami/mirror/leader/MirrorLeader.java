@@ -54,6 +54,10 @@ public final class MirrorLeader implements PartitionLeaders {
 
     private String loadFailure;
     private long actions;
+
+    /** The metadata index of the newest recover command that this node has seen. */
+    private long recoverIndex;
+
     private boolean started;
     private boolean closed;
 
@@ -99,6 +103,11 @@ public final class MirrorLeader implements PartitionLeaders {
         int active = 0;
         int activeHere = 0;
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
+            if (topic.permits().contains(Permit.RECOVER) && topic.desiredIndex() > recoverIndex) {
+                // The command's own request to check the cluster id again may not have reached this node.
+                recoverIndex = topic.desiredIndex();
+                recheckSource(() -> {});
+            }
             for (MirrorPartition id : mirror.partitionsOf(topic)) {
                 int tenure = mirror.leadership().tenure(id);
                 active += topic.desired() == Desired.MIRRORING ? 1 : 0;

@@ -2,6 +2,8 @@ package io.kagami.mirror.ports;
 
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** Which node does which part of a mirror's work, according to this node's metadata. Any thread, nothing blocks. The defaults describe a single node. */
 public interface Leadership {
@@ -60,6 +62,16 @@ public interface Leadership {
     /** The same for partitions that have no leader. */
     default String leaderRemedy(Collection<MirrorPartition> partitions) {
         return "";
+    }
+
+    /** Grows with each change of this node's metadata. */
+    default long metadataIndex() {
+        return 0;
+    }
+
+    /** Completes when this node has applied every change that was committed before the call. Fails without a quorum. */
+    default CompletionStage<?> catchUp() {
+        return CompletableFuture.completedFuture(null);
     }
 
     /** Why the metadata cannot change; empty while its quorum has a leader. */

@@ -6,11 +6,13 @@ import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.leader.MirrorLeader;
+import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.MirrorPeer;
+import io.kagami.mirror.status.MirrorPeer.Command;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
@@ -76,7 +78,7 @@ final class LocalPeer implements MirrorPeer {
         return serve(response -> {
             Coordination current = coordination.get();
             if (current == null) {
-                throw new Refused(Errors.NOT_COORDINATOR.code(), "node " + self() + " is not the mirror's coordinator");
+                throw notCoordinator();
             }
             if (!current.isRunning()) {
                 throw new Refused(Errors.COORDINATOR_LOAD_IN_PROGRESS.code(), current.loadingText());
@@ -183,8 +185,10 @@ final class LocalPeer implements MirrorPeer {
     @Override
     public CompletionStage<MirrorResponse> command(Command command, StopRequest arguments) {
         List<String> warnings = new ArrayList<>();
-        CompletionStage<List<TopicResult>> results = coordinate((current, response) -> {
+        CompletionStage<List<TopicResult>> results = coordinate((current, confirmed) -> {
             MirrorCommands commands = current.coordinator().commands();
+            CompletableFuture<List<TopicResult>> response =
+                    arguments.permits().contains(Permit.DRY_RUN) ? confirmed : toConfirm(current, confirmed);
             switch (command) {
                 case START -> commands.start(arguments.topics(), arguments.exclude(), arguments.permits(), response);
                 case PAUSE -> commands.pause(arguments.topics(), arguments.exclude(), response);
@@ -195,6 +199,42 @@ final class LocalPeer implements MirrorPeer {
             }
         });
         return results.thenApply(topics -> new MirrorResponse((short) 0, null, topics, warnings));
+    }
+
+    /**
+     * A command that finds nothing to change commits no metadata record, so a deposed coordinator would report success from its stale metadata. Returns
+     * the future for the command's results, which are passed on when they are known to be current.
+     */
+    private CompletableFuture<List<TopicResult>> toConfirm(
+            Coordination current, CompletableFuture<List<TopicResult>> confirmed) {
+        Leadership leadership = mirror.leadership();
+        long index = leadership.metadataIndex();
+        CompletableFuture<List<TopicResult>> results = new CompletableFuture<>();
+        mirror.onLoop(
+                results,
+                topics -> {
+                    if (leadership.metadataIndex() != index
+                            || topics.stream().allMatch(topic -> topic.errorCode() != 0)) {
+                        confirmed.complete(topics);
+                        return;
+                    }
+                    mirror.onLoop(
+                            leadership.catchUp(),
+                            done -> {
+                                if (leadership.coordinatorTerm(mirror.name()) == current.term()) {
+                                    confirmed.complete(topics);
+                                } else {
+                                    confirmed.completeExceptionally(notCoordinator());
+                                }
+                            },
+                            confirmed::completeExceptionally);
+                },
+                confirmed::completeExceptionally);
+        return results;
+    }
+
+    private Refused notCoordinator() {
+        return new Refused(Errors.NOT_COORDINATOR.code(), "node " + self() + " is not the mirror's coordinator");
     }
 
     @Override

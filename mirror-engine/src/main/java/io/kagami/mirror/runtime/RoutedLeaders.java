@@ -133,25 +133,33 @@ final class RoutedLeaders implements PartitionLeaders {
     }
 
     private void statuses(Collection<String> topics, List<Integer> alsoNodes, Consumer<StatusSnapshot> then) {
+        long clockSetting = clockSetting();
         ask(
                 partitionsOf(topics),
                 alsoNodes,
                 STATUS_TIMEOUT_MS,
-                (peer, led) -> clockAheadMs(peer)
+                (peer, led) -> clockAheadMs(peer, clockSetting)
                         .thenCombine(peer.statuses(topicsOf(led)), (aheadMs, statuses) -> statuses.earlierBy(aheadMs)),
-                responses -> then.accept(merge(responses)));
+                responses -> then.accept(merge(responses).earlierBy(clockSetting - clockSetting())));
+    }
+
+    /** Changes only when the wall clock is set, which can happen while a node is slow to respond. */
+    private long clockSetting() {
+        return mirror.executor().nowMs() - mirror.executor().elapsedMs();
     }
 
     /**
      * How far the peer's wall clock is ahead of this node's, rounded up, so that no measurement looks younger than it is. It is 0 if the round trip
      * explains the difference, or if the peer runs a release without this call. The request for the statuses reports any other failure.
      */
-    private CompletionStage<Long> clockAheadMs(MirrorPeer peer) {
-        long sentAtMs = mirror.executor().nowMs();
+    private CompletionStage<Long> clockAheadMs(MirrorPeer peer, long clockSetting) {
+        long sentAtMs = clockSetting + mirror.executor().elapsedMs();
         return peer.clockMs()
                 .handle((peerMs, failure) -> failure != null
                                 || (peerMs >= sentAtMs
-                                        && peerMs <= mirror.executor().nowMs())
+                                        && peerMs
+                                                <= clockSetting
+                                                        + mirror.executor().elapsedMs())
                         ? 0
                         : peerMs - sentAtMs);
     }
@@ -191,7 +199,6 @@ final class RoutedLeaders implements PartitionLeaders {
                 responses -> then.run());
     }
 
-    /** The partitions of a node that does not respond fail again, which the command reports. */
     /** A node that leads no partition is asked too, or it would fail the first one that it is elected for. */
     @Override
     public void recheckSource(Runnable then) {
