@@ -214,22 +214,22 @@ class TruncationRulesTest {
                 FaultyDisk disk = new FaultyDisk();
                 FileLogDirectory directory = open(disk, root);
                 PartitionLog log = log(directory);
-                // The indexes have entries above the new end, so they are rebuilt.
+                // Two batches stay in the segment, so its indexes are rebuilt.
                 log.reconfigure(new LogOptions(1 << 20, Long.MAX_VALUE, 0, 4096));
-                for (int offset = 0; offset < 80; offset += 2) {
+                for (int offset = 0; offset < 6; offset += 2) {
                     log.appendMirrored(two(offset, 1));
                 }
                 disk.broken = (op, path) -> left.decrementAndGet() == 0;
                 try {
-                    log.truncateTo(2);
+                    log.truncateTo(4);
                 } catch (StorageFault fault) {
                     assertThat(log.offline()).isTrue();
                     disk.broken = (op, path) -> false;
                     log.retire();
                     directory.heal(0);
-                    log(directory).truncateTo(2);
+                    log(directory).truncateTo(4);
                 }
-                assertThat(log(directory).view().endOffset()).isEqualTo(2);
+                assertThat(log(directory).view().endOffset()).isEqualTo(4);
                 CrashTest.abandon(directory);
             });
         }

@@ -62,7 +62,7 @@ class TruncationEpochTest extends PartitionScenarios {
             world.source.holes = 0;
             mirror(4);
             world.allowTruncation("t0");
-            world.leader("t0", 0).data().slow(500);
+            world.leader("t0", 0).data().slow(2_000);
 
             world.source.nodes.get(source.leader).disconnect();
             source.crash(2);
