@@ -89,7 +89,7 @@ public final class Lifecycle {
                 case PAUSED -> new Step(s, List.of());
                 case PAUSING -> new Step(s, List.of(new Effect.Quiesce()));
                 case STOPPED -> new Illegal("a stopped partition cannot be paused");
-                default -> go(s, PAUSING, previousOf(s), 0, keptError(s), new Effect.Quiesce());
+                default -> go(s, PAUSING, pausedFrom(s), 0, keptError(s), new Effect.Quiesce());
             };
         }
         if (phase == null || phase == STOPPED) {
@@ -117,7 +117,7 @@ public final class Lifecycle {
         if (s.previous() == STOPPED || s.previous() == UNSETTLED_RECOVER) {
             return go(s, LOG_ALIGNMENT, causeOnRetry(s.previous()), 0, null, new Effect.Align());
         }
-        if (s.previous() == FAILED) {
+        if (s.previous() == FAILED || (s.previous() == LOG_ALIGNMENT && s.errorMessage() != null)) {
             String text = s.errorMessage() == null ? "the partition had failed before it was paused" : s.errorMessage();
             return go(s, FAILED, LOG_ALIGNMENT, -1, text);
         }
@@ -271,7 +271,7 @@ public final class Lifecycle {
         }
         return switch (wanted) {
             case STOPPED -> go(s, STOPPING, s.previous(), s.retryAttempt(), null, new Effect.Quiesce());
-            case PAUSED -> go(s, PAUSING, previousOf(s), 0, s.errorMessage(), new Effect.Quiesce());
+            case PAUSED -> go(s, PAUSING, pausedFrom(s), 0, s.errorMessage(), new Effect.Quiesce());
             case MIRRORING ->
                 s.previous() == MIRRORING
                         ? go(s, MIRRORING, null, s.retryAttempt(), null, new Effect.Fetch())
@@ -385,6 +385,12 @@ public final class Lifecycle {
         }
         // states on the way somewhere keep what they came from
         return s.phase() == PAUSING || s.phase() == PAUSED || s.phase() == STOPPING ? s.previous() : s.phase();
+    }
+
+    /** A failed alignment stays unsettled during a pause. Its error message tells it from an interrupted one. */
+    private static Phase pausedFrom(PartitionState s) {
+        Phase previous = previousOf(s);
+        return previous == FAILED && s.unsettled() ? LOG_ALIGNMENT : previous;
     }
 
     private static String keptError(PartitionState s) {

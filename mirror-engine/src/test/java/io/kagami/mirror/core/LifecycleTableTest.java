@@ -458,6 +458,17 @@ class LifecycleTableTest {
         assertThat(converged.effects()).containsExactly(new Effect.Fetch());
     }
 
+    @Test
+    void aPauseDoesNotSettleAFailedAlignment() {
+        PartitionState failed = in(FAILED, LOG_ALIGNMENT, -1);
+
+        PartitionState paused = next(Lifecycle.onQuiet(next(Lifecycle.onDesired(failed, Desired.PAUSED, false, 10))));
+
+        assertThat(paused.unsettled()).isTrue();
+        assertThat(next(Lifecycle.onDesired(paused, Desired.MIRRORING, false, 10)))
+                .isEqualTo(failed);
+    }
+
     private static PartitionState next(Decision decision) {
         return ((Step) decision).next();
     }
