@@ -212,9 +212,8 @@ public final class Broker implements AutoCloseable {
         new ClusterMeters(cluster).bindTo(registry);
         Clocks clocks = clocks();
         missing.set("registering with the cluster");
-        member = begun(
-                "replication",
-                new ClusterMember(config, live, bound.endpoints(), cluster, network, diskWatch::awakeMs, fatal));
+        member = begun("replication", new ClusterMember(config, live, cluster, network, diskWatch::awakeMs, fatal));
+        member.register(config, bound.endpoints());
         begun("clean shutdown mark", this::markCleanShutdown);
         missing.set("recovering the logs in " + config.logDirs());
         DiskLoop disks = begun(

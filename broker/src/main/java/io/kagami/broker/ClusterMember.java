@@ -33,16 +33,15 @@ final class ClusterMember implements AutoCloseable {
     private final RaftCluster cluster;
     private final LongSupplier nowMs;
     private final ReplicationFiles files;
-    private final long brokerEpoch;
     private final ReplicationLoop loop;
     private final ReplicationThrottle leaderThrottle;
     private final ReplicationThrottle followerThrottle;
+    private long brokerEpoch;
 
-    /** Registers the node; blocks until it is registered. */
+    /** Starts the controller's timers, and touches no log directory. */
     ClusterMember(
             BrokerConfig config,
             DynamicBrokerConfig live,
-            Map<String, Endpoint> endpoints,
             RaftCluster cluster,
             ClusterNetwork network,
             LongSupplier nowMs,
@@ -51,12 +50,25 @@ final class ClusterMember implements AutoCloseable {
         if (!cluster.image().brokers().singleNode()) {
             ControllerLink.requireListener(network);
         }
-        StampFile stamps = new StampFile(new FileDisk(), cluster.image().clusterId(), config.nodeId());
-        stamps.refuseForeign(config.logDirs());
-        stamps.refuseRemovedByRecovery(config.logDirs(), cluster.image());
         this.cluster = cluster;
         this.nowMs = nowMs;
         this.files = new ReplicationFiles(config.metadataDir());
+        this.leaderThrottle = new ReplicationThrottle(
+                "leader.replication.throttled.replicas", config.nodeId(), cluster::image, nowMs);
+        this.followerThrottle = new ReplicationThrottle(
+                "follower.replication.throttled.replicas", config.nodeId(), cluster::image, nowMs);
+        live.follow(now -> {
+            leaderThrottle.bytesPerSecond(live.leaderBytesPerSecond());
+            followerThrottle.bytesPerSecond(live.followerBytesPerSecond());
+        });
+        this.loop = new ReplicationLoop(cluster, config.cluster(), network, nowMs, fatal);
+    }
+
+    /** Checks that the log directories are this node's, and blocks until it is registered. */
+    void register(BrokerConfig config, Map<String, Endpoint> endpoints) throws IOException {
+        StampFile stamps = new StampFile(new FileDisk(), cluster.image().clusterId(), config.nodeId());
+        stamps.refuseForeign(config.logDirs());
+        stamps.refuseRemovedByRecovery(config.logDirs(), cluster.image());
         ClusterConfig settings = config.cluster();
         Registration node = new Registration(
                 config.nodeId(),
@@ -67,17 +79,8 @@ final class ClusterMember implements AutoCloseable {
                 settings.minIsr(),
                 settings.uncleanElection(),
                 Registration.VERSION);
-        this.brokerEpoch =
-                cluster.register(node, files.cleanEpoch(), (long) SESSIONS_TO_WAIT * settings.sessionTimeoutMs());
-        this.leaderThrottle = new ReplicationThrottle(
-                "leader.replication.throttled.replicas", config.nodeId(), cluster::image, nowMs);
-        this.followerThrottle = new ReplicationThrottle(
-                "follower.replication.throttled.replicas", config.nodeId(), cluster::image, nowMs);
-        live.follow(now -> {
-            leaderThrottle.bytesPerSecond(live.leaderBytesPerSecond());
-            followerThrottle.bytesPerSecond(live.followerBytesPerSecond());
-        });
-        this.loop = new ReplicationLoop(cluster, settings, network, brokerEpoch, nowMs, fatal);
+        brokerEpoch = cluster.register(node, files.cleanEpoch(), (long) SESSIONS_TO_WAIT * settings.sessionTimeoutMs());
+        loop.registered(brokerEpoch);
     }
 
     DirectoryAuditLoop auditOf(LogDirectory logs, DiskWatch watch, BiConsumer<String, Throwable> fatal) {

@@ -43,7 +43,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread {@code replication-loop}: this node's life in the cluster after its registration. It sends heartbeats, reports damaged replicas,
+ * The thread {@code replication-loop}: this node's life in the cluster. It sends heartbeats, reports damaged replicas,
  * asks to be unfenced, proposes ISR changes, assigns followers to fetchers and runs the {@link Controller}. It never waits for a disk.
  */
 public final class ReplicationLoop implements AutoCloseable {
@@ -55,12 +55,12 @@ public final class ReplicationLoop implements AutoCloseable {
 
     private static final long HAND_OVER_MS = 10_000;
     private static final long NO_QUORUM_MS = 3_000;
+    private static final long UNREGISTERED = -1;
     private static final int HEARTBEAT_BYTES = Integer.BYTES + Long.BYTES;
 
     private final RaftCluster cluster;
     private final ClusterConfig config;
     private final ClusterNetwork network;
-    private final long brokerEpoch;
     private final LongSupplier nowMs;
     private final BiConsumer<String, Throwable> fatal;
     private final Controller controller;
@@ -69,6 +69,7 @@ public final class ReplicationLoop implements AutoCloseable {
     private final AtomicBoolean reportQueued = new AtomicBoolean();
     private final AtomicBoolean followQueued = new AtomicBoolean();
 
+    private volatile long brokerEpoch = UNREGISTERED;
     private PartitionTable partitions;
     private ReplicaFetchers fetchers;
     private BooleanSupplier diskHangs;
@@ -82,24 +83,27 @@ public final class ReplicationLoop implements AutoCloseable {
     private boolean serving;
     private boolean leaving;
 
-    /** The controller runs from now on, so that a long log recovery on the Raft leader does not stall the cluster. */
+    /** The controller runs from now on, so that a Raft leader that is still starting, or hangs on a data disk meanwhile, does not stall the cluster. */
     public ReplicationLoop(
             RaftCluster cluster,
             ClusterConfig config,
             ClusterNetwork network,
-            long brokerEpoch,
             LongSupplier nowMs,
             BiConsumer<String, Throwable> fatal) {
         this.cluster = cluster;
         this.config = config;
         this.network = network;
-        this.brokerEpoch = brokerEpoch;
         this.nowMs = nowMs;
         this.fatal = fatal;
         this.controller = new Controller(cluster, config);
         this.thread = Platform.current().newLoop("replication-loop");
         network.channel().receive(Kind.HEARTBEAT, this::onHeartbeat);
         schedule(this::tick, 0);
+    }
+
+    /** Call it before {@link #serve}. */
+    public void registered(long epoch) {
+        brokerEpoch = epoch;
     }
 
     /** Starts to replicate. The stage completes when the node is unfenced for the first time. Call it once requests are served. */
@@ -186,8 +190,9 @@ public final class ReplicationLoop implements AutoCloseable {
 
     private void tick() {
         long now = nowMs.getAsLong();
+        long registered = brokerEpoch; // read first, so that the image has the registration
         ClusterImage image = cluster.applied();
-        if (image.brokers().epoch(cluster.nodeId()) != brokerEpoch && !leaving) {
+        if (registered != UNREGISTERED && image.brokers().epoch(cluster.nodeId()) != registered && !leaving) {
             fatal.accept(
                     "This node has lost its registration",
                     new IllegalStateException("Another process has registered with node.id " + cluster.nodeId()

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.replication.StampFile;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.Simulation;
 import io.kagami.sim.client.Admin;
@@ -86,6 +87,27 @@ class ReplicationScenariosTest {
             world.await(
                     WAIT_MS, () -> !world.image().brokers().isActive(controller.id()), () -> Health.describe(world));
         });
+    }
+
+    @Test
+    void aControllerWhoseStartHangsOnItsDataDiskFencesNodes() {
+        Seeds.forEach(
+                1,
+                seed -> World.run(seed, world -> {
+                    world.startCluster(3, 2, Map.of());
+                    Node starting = world.node(1);
+                    Node other = world.node(2);
+                    starting.kill();
+                    starting.data().under(StampFile.NAME).hang(call -> true);
+                    starting.start();
+                    world.sleep(5_000);
+                    other.process().call(() -> other.cluster().resign());
+                    world.await(WAIT_MS, () -> other.cluster().quorum().leaderId() == 1, () -> "Node 1 does not lead");
+
+                    world.node(3).kill();
+
+                    world.await(WAIT_MS, () -> !world.image().brokers().isActive(3), () -> "Node 3 is not fenced");
+                }));
     }
 
     private Client reader(String name) {
