@@ -38,6 +38,7 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -194,6 +195,7 @@ class HungDiskBrokerTest {
     }
 
     @Test
+    @Tag("full")
     void theNodeIsFencedAndNamedByTheOthersUntilTheCallReturns() throws Exception {
         start(3);
         fsyncs = new CompletableFuture<>();

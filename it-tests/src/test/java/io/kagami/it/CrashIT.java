@@ -26,16 +26,8 @@ class CrashIT {
     @Test
     @FullTier
     void m29_killedAtRandomMomentsTheMirrorStillEndsWithoutGapAndWithoutDuplicate(SourceKafka source) {
-        killWhileMirroring(source, "crash", Integer.getInteger("crash.rounds", 20));
-    }
-
-    /** Four rounds are the fewest that include a kill during log recovery. */
-    @Test
-    void m29_aFewKillsLeaveNoGapAndNoDuplicate(SourceKafka source) {
-        killWhileMirroring(source, "short-crash", 4);
-    }
-
-    private static void killWhileMirroring(SourceKafka source, String topic, int rounds) {
+        String topic = "crash";
+        int rounds = Integer.getInteger("crash.rounds", 20);
         Random random = Seed.random(topic);
         Fill.create(source.bootstrap(), topic, PARTITIONS, Map.of("segment.bytes", "2097152"));
         KagamiProcess kagami = KagamiProcess.start(topic, Map.of("log.segment.bytes", "2097152"));

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs a {@link Scenario} for each of {@code -Dseeds} seeds from {@code -Dseed} on. {@code -Dtrace=true} prints every message and fault. */
 class RaftSimulationTest {
     private static final int SEEDS = 200;
+    private static final int QUICK_SEEDS = 40;
     private static final int SEEDS_FOR_PLANTED_FAULT_MAX = 500;
 
     static Map<String, Integer> run(long seed) {
@@ -40,6 +42,14 @@ class RaftSimulationTest {
     }
 
     @Test
+    void theFirstSeedsPass() {
+        for (long seed = 1; seed <= QUICK_SEEDS; seed++) {
+            run(seed);
+        }
+    }
+
+    @Test
+    @Tag("full")
     void aGroupIsSafeUnderFaultsAndMakesProgressAfterHealing() {
         long first = Long.getLong("seed", 1);
         int seeds = Integer.getInteger("seeds", Long.getLong("seed") == null ? SEEDS : 1);
