@@ -35,12 +35,13 @@ public final class MirrorLoop implements MirrorExecutor, AutoCloseable {
     }
 
     @Override
-    public void post(Runnable task) {
+    public void post(Runnable task, Runnable dropped) {
         try {
             executor.execute(guarded(task));
         } catch (RejectedExecutionException e) {
             // This happens only after close.
             LOG.atDebug().addKeyValue("mirror", mirror).log("Dropped a task of a closed mirror");
+            dropped.run();
         }
     }
 

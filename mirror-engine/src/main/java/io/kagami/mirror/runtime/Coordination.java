@@ -92,22 +92,18 @@ final class Coordination {
             this.loop = loop;
         }
 
-        private Runnable duringTerm(Runnable task) {
-            return () -> {
-                if (!closed) {
-                    task.run();
-                }
-            };
-        }
-
         @Override
-        public void post(Runnable task) {
-            loop.post(duringTerm(task));
+        public void post(Runnable task, Runnable dropped) {
+            loop.post(() -> (closed ? dropped : task).run(), dropped);
         }
 
         @Override
         public Cancel after(long delayMs, Runnable task) {
-            return loop.after(delayMs, duringTerm(task));
+            return loop.after(delayMs, () -> {
+                if (!closed) {
+                    task.run();
+                }
+            });
         }
 
         @Override
