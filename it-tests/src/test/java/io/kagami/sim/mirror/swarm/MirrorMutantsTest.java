@@ -35,6 +35,19 @@ class MirrorMutantsTest {
                     never("mirror/coordinator/DrainRun", "onSource.partitions().size() != parts.size()"),
                     never("mirror/coordinator/DrainRun", "source.partitions(topic.name()) > topic.partitions()")),
             mutant(
+                    "a drain ignores the lag",
+                    Invariant.COMPLETE_DRAIN,
+                    Scenario.FAILOVER_WITH_A_BACKLOG::run,
+                    never("mirror/core/Drain", "lag > 0")),
+            mutant(
+                    "the check ignores the lag",
+                    Invariant.READINESS,
+                    Scenario.FAILOVER_WITH_A_BACKLOG::run,
+                    edit(
+                            "mirror/coordinator/ReadinessCheck",
+                            "FailoverLag.problem(lag, lagMs,",
+                            "FailoverLag.problem(0, 0,")),
+            mutant(
                     "checksums are not verified",
                     Invariant.IDENTICAL_BATCHES,
                     Scenario.DAMAGED_BATCHES::run,

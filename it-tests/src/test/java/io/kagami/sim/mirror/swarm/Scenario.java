@@ -134,6 +134,18 @@ enum Scenario {
             world.auditor.claims().checkDrained("t0", response);
         }
     }),
+    FAILOVER_WITH_A_BACKLOG(1, world -> {
+        SourceLog log = mirrored(world, 1);
+        ok(world.operator.alter("throttle.rate", "100"));
+        world.source.produce(log, 100);
+        world.run(40_000);
+        var check = world.operator.check("all");
+        world.auditor.require(!check.findings().isEmpty(), Invariant.READINESS, () -> "A backlog passes " + check);
+        MirrorResponse response = world.operator.drain("t0", 15_000);
+        if (Operator.errorOf(response) == 0) {
+            world.auditor.claims().checkDrained("t0", response);
+        }
+    }),
     SILENT_LEADER(3, Map.of("default.replication.factor", "1"), world -> {
         mirrored(world, 3);
         world.kill(world.leader("t0", 0), false);
