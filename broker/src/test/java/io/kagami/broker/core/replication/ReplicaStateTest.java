@@ -129,4 +129,16 @@ class ReplicaStateTest {
         fetch(3, 4);
         assertThat(isrChange().orElseThrow().members()).containsOnlyKeys(1, 2, 3);
     }
+
+    @Test
+    void aFollowerJoinsOnlyWhenItHasEveryCommittedRecord() {
+        cluster.changeIsr(1, 2);
+        follow();
+        leader.appended(4, 4);
+        fetch(2, 4);
+        fetch(3, 3);
+        assertThat(isrChange()).isEmpty();
+        fetch(3, 4);
+        assertThat(isrChange().orElseThrow().members()).containsOnlyKeys(1, 2, 3);
+    }
 }
