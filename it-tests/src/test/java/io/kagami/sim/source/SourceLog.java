@@ -184,11 +184,13 @@ public final class SourceLog {
      */
     public long say(boolean early) {
         long before = early && newest != null ? Math.max(said, newest.base) : Long.MAX_VALUE;
-        said = Math.min(before, shown());
-        if (said < shown()) {
-            understated.add(said);
+        long reported = Math.min(before, shown());
+        // The batch has arrived by now, so the next response covers it.
+        said = shown();
+        if (reported < said) {
+            understated.add(reported);
         }
-        return said;
+        return reported;
     }
 
     /** The result of ListOffsets for a read_committed client. */
