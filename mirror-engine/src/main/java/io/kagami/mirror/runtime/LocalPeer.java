@@ -12,7 +12,6 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.MirrorPeer;
-import io.kagami.mirror.status.MirrorPeer.Command;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
