@@ -212,9 +212,8 @@ public final class CoordinatorGroups implements LocalGroups {
                     if (answer.moved().size() == MOVES_MAX) {
                         return moveAll(host, back, before);
                     }
-                    return before.isEmpty()
-                            ? CompletableFuture.completedFuture(before)
-                            : host.force().thenApply(done -> before);
+                    // Also if nothing moved: an earlier attempt may have written the rewind and failed to flush it.
+                    return host.force().thenApply(done -> before);
                 });
     }
 

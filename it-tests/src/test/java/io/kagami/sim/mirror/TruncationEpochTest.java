@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.core.Permit;
 import io.kagami.sim.Simulation;
 import io.kagami.sim.disk.DiskCall;
+import io.kagami.sim.world.Drive;
 import io.kagami.sim.world.Node;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -72,6 +73,28 @@ class TruncationEpochTest extends PartitionScenarios {
             assertThat(world.world.nodes()).allSatisfy(node -> assertThat(
                             world.auditor.log(node.id(), world.topic("t0"), 0).truncations())
                     .isEqualTo(1));
+        });
+    }
+
+    @Test
+    void aTruncationWaitsUntilTheRewindOfTheGroupsIsFlushed() {
+        simulate(() -> {
+            world.source.holes = 0;
+            world.configs.put("groups.sync.interval.ms", "1000");
+            mirror(4);
+            world.allowTruncation("t0");
+            world.source.groups.commit("g", "t0", 0, source.end, source.epoch);
+            world.await("the offset", () -> world.committed("g", "t0", 0) == source.end);
+            Drive disk = world.world.node(1).data();
+            disk.under("__consumer_offsets").fail(call -> call == DiskCall.FORCE);
+
+            source.crash(2);
+            world.source.elect(source);
+            world.run(5_000);
+
+            assertThat(copy().truncations()).isZero();
+            disk.repair();
+            world.awaitEqual();
         });
     }
 
