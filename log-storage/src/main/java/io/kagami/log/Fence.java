@@ -58,6 +58,7 @@ final class Fence {
 
     /** The files are given up; an earlier reason stays. */
     void closeQuietly(String why) {
+        readable = false;
         if (fault == null) {
             fault = new StorageFault("log " + name + " is offline: " + why, null);
             givenUp = true;

@@ -29,7 +29,8 @@ public interface LogView {
      * Batches that start at or above {@code upperOffset} are left out. At most {@code bytesMax} bytes, but
      * with {@code atLeastOne} one whole batch however large. Empty when there is nothing below the limits.
      *
-     * @throws IllegalArgumentException when offset is below start or above end, or was cut or deleted after this view was taken
+     * @throws IllegalArgumentException when offset is below start or above end
+     * @throws StaleViewException when its segment was deleted after this view was taken
      * @throws StorageFault when the disk fails
      */
     Optional<LogSlice> read(long offset, long upperOffset, int bytesMax, boolean atLeastOne);

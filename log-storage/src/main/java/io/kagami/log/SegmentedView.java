@@ -313,8 +313,7 @@ final class SegmentedView implements LogView {
 
     private void lease(Segment segment) {
         if (!segment.retain()) {
-            throw new IllegalArgumentException("the segment with base offset " + segment.baseOffset() + " of " + name
-                    + " was removed while it was looked for; ask a new view");
+            throw new StaleViewException(name, segment.baseOffset());
         }
     }
 

@@ -357,6 +357,24 @@ class LogDirectoriesTest {
     }
 
     @Test
+    void aReplacedLogIsUnreadableOnceItsFilesAreClosed() {
+        open();
+        fill(1);
+        PartitionLog old = log(0);
+        LogView view = old.view();
+        disk.bytesLeft = 0;
+        assertThatThrownBy(() -> old.appendMirrored(two(2))).isInstanceOf(StorageFault.class);
+        disk.bytesLeft = Integer.MAX_VALUE;
+        old.retire();
+        healUntil(0, true);
+
+        logs.heal(++nowMs);
+
+        assertThat(old.readable()).isFalse();
+        assertThatThrownBy(() -> view.read(0, 2, 1, true)).isInstanceOf(StaleViewException.class);
+    }
+
+    @Test
     void aLogIsNotOpenedAnewWhileItsWriterMayStillBeInside() {
         open();
         fill(1);

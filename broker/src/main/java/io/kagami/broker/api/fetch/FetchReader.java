@@ -10,6 +10,7 @@ import io.kagami.log.AbortedTxn;
 import io.kagami.log.LogSlice;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
+import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.protocol.codec.SliceRecords;
@@ -92,7 +93,7 @@ final class FetchReader {
         }
         try {
             return readLog(wanted, partition, committed, bytesMax, atLeastOne);
-        } catch (StorageFault | IOException e) {
+        } catch (StorageFault | StaleViewException | IOException e) {
             LOG.warn("a fetch of {} at offset {} failed: {}", partition, wanted.offset(), e.getMessage(), e);
             return failed(wanted, partition, errorOf(e));
         }
@@ -179,7 +180,12 @@ final class FetchReader {
 
     /** Whether the log goes on behind the slice, below the limit: in a later segment, or beyond the byte limit. */
     private static boolean more(LogView view, LogSlice slice, long upper) {
-        Optional<LogSlice> last = view.read(upper - 1, upper, 1, true);
+        Optional<LogSlice> last;
+        try {
+            last = view.read(upper - 1, upper, 1, true);
+        } catch (StaleViewException e) {
+            return true; // The log has changed, so the response should not wait.
+        }
         if (last.isEmpty()) {
             return false;
         }

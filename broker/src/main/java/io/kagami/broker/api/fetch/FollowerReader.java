@@ -11,6 +11,7 @@ import io.kagami.broker.replication.ReplicationThrottle;
 import io.kagami.log.LogSlice;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
+import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.protocol.codec.SliceRecords;
 import java.util.Optional;
@@ -71,7 +72,7 @@ final class FollowerReader {
         }
         try {
             return readLog(wanted, replica, view, arrived, bytesMax, atLeastOne);
-        } catch (StorageFault e) {
+        } catch (StorageFault | StaleViewException e) {
             LOG.warn(
                     "Reading {} at offset {} for broker {} failed: {}",
                     replica,

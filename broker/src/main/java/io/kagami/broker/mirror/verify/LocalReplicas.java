@@ -7,6 +7,7 @@ import io.kagami.broker.partition.Partitions;
 import io.kagami.log.AbortedTxn;
 import io.kagami.log.LogSlice;
 import io.kagami.log.LogView;
+import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.VisibilityCheck.Outcomes;
@@ -130,7 +131,7 @@ final class LocalReplicas implements ReplicaLogs {
             return new Lease(
                     new Batches(from, view.endOffset(), ByteBuffer.allocate(0), Texts.reason(e)),
                     Unpooled.EMPTY_BUFFER);
-        } catch (IllegalArgumentException e) {
+        } catch (StaleViewException e) {
             throw unavailable("the log has changed during the read: " + e.getMessage());
         }
     }
