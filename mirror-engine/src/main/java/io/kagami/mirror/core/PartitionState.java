@@ -5,7 +5,8 @@ package io.kagami.mirror.core;
  *
  * @param phase actual state
  * @param stateEpoch grows by one with every accepted change; 0 before the first
- * @param previous for PAUSED and FAILED, the state before. For LOG_ALIGNMENT and a state that interrupts it, its cause: STOPPED (a start), FAILED
+ * @param previous for PAUSED and FAILED, the state before, which is LOG_ALIGNMENT if a failed alignment was paused.
+ *     For LOG_ALIGNMENT and a state that interrupts it, its cause: STOPPED (a start), FAILED
  *     (a recover command) or ULE_RECOVERY (a failed recovery). For MIRRORING, non-null marks a recopy that has caught up. For
  *     EPOCH_FENCING, LOG_ALIGNMENT marks the end of a start or a recover command. Otherwise null
  * @param retryAttempt attempts so far; -1 = permanent failure

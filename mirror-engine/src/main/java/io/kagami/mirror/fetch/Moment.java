@@ -7,13 +7,13 @@ import io.kagami.mirror.MirrorExecutor;
  *
  * @param wallMs what the wall clock showed then; -1 for {@link #NEVER}
  */
-record Moment(long wallMs, long elapsedMs) {
+public record Moment(long wallMs, long elapsedMs) {
     static final Moment NEVER = new Moment(-1, Long.MIN_VALUE);
 
     /** The clocks are read one after the other and rounded, so a difference up to this is not a jump. */
     private static final long ROUNDING_MS = 2;
 
-    static Moment now(MirrorExecutor clock) {
+    public static Moment now(MirrorExecutor clock) {
         return new Moment(clock.nowMs(), clock.elapsedMs());
     }
 
@@ -30,7 +30,7 @@ record Moment(long wallMs, long elapsedMs) {
         return other.elapsedMs > elapsedMs ? other : this;
     }
 
-    long ageMs(MirrorExecutor clock) {
+    public long ageMs(MirrorExecutor clock) {
         return isKnown() ? clock.elapsedMs() - elapsedMs : Long.MAX_VALUE;
     }
 
@@ -41,6 +41,11 @@ record Moment(long wallMs, long elapsedMs) {
         }
         long adjustedMs = clock.nowMs() - ageMs(clock);
         return Math.abs(adjustedMs - wallMs) <= ROUNDING_MS ? wallMs : adjustedMs;
+    }
+
+    /** By how much the wall clock has been set forward since this time; negative if it was set back. */
+    public long clockJumpMs(MirrorExecutor clock) {
+        return adjustedMs(clock) - wallMs;
     }
 
     /** As {@link #adjustedMs}, but a forward jump counts as time that has passed: the monotonic clock stands still while the machine is suspended. */

@@ -4,6 +4,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.fetch.Moment;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -133,33 +134,25 @@ final class RoutedLeaders implements PartitionLeaders {
     }
 
     private void statuses(Collection<String> topics, List<Integer> alsoNodes, Consumer<StatusSnapshot> then) {
-        long clockSetting = clockSetting();
+        Moment start = Moment.now(mirror.executor());
         ask(
                 partitionsOf(topics),
                 alsoNodes,
                 STATUS_TIMEOUT_MS,
-                (peer, led) -> clockAheadMs(peer, clockSetting)
+                (peer, led) -> clockAheadMs(peer, start)
                         .thenCombine(peer.statuses(topicsOf(led)), (aheadMs, statuses) -> statuses.earlierBy(aheadMs)),
-                responses -> then.accept(merge(responses).earlierBy(clockSetting - clockSetting())));
-    }
-
-    /** Changes only when the wall clock is set, which can happen while a node is slow to respond. */
-    private long clockSetting() {
-        return mirror.executor().nowMs() - mirror.executor().elapsedMs();
+                responses -> then.accept(merge(responses).earlierBy(-start.clockJumpMs(mirror.executor()))));
     }
 
     /**
      * How far the peer's wall clock is ahead of this node's, rounded up, so that no measurement looks younger than it is. It is 0 if the round trip
      * explains the difference, or if the peer runs a release without this call. The request for the statuses reports any other failure.
      */
-    private CompletionStage<Long> clockAheadMs(MirrorPeer peer, long clockSetting) {
-        long sentAtMs = clockSetting + mirror.executor().elapsedMs();
+    private CompletionStage<Long> clockAheadMs(MirrorPeer peer, Moment start) {
+        long sentAtMs = start.wallMs() + start.ageMs(mirror.executor());
         return peer.clockMs()
                 .handle((peerMs, failure) -> failure != null
-                                || (peerMs >= sentAtMs
-                                        && peerMs
-                                                <= clockSetting
-                                                        + mirror.executor().elapsedMs())
+                                || (peerMs >= sentAtMs && peerMs <= start.wallMs() + start.ageMs(mirror.executor()))
                         ? 0
                         : peerMs - sentAtMs);
     }
