@@ -15,9 +15,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** The roles according to the metadata. A mirror's coordinator is the leader of the partition of {@code __mirror_state} that its name hashes to. */
-record ClusterLeadership(Cluster cluster) implements Leadership {
+record ClusterLeadership(Cluster cluster, CurrentImage currentImage) implements Leadership {
     /** No election yields it, so a single node's term ends when a second node joins. */
     private static final int SINGLE_NODE_TERM = Integer.MAX_VALUE;
+
+    ClusterLeadership(Cluster cluster) {
+        this(cluster, new CurrentImage(cluster));
+    }
 
     @Override
     public int self() {
@@ -102,13 +106,8 @@ record ClusterLeadership(Cluster cluster) implements Leadership {
     }
 
     @Override
-    public long metadataIndex() {
-        return cluster.image().index();
-    }
-
-    @Override
     public CompletionStage<?> catchUp() {
-        return new CurrentImage(cluster).get();
+        return currentImage.get();
     }
 
     @Override

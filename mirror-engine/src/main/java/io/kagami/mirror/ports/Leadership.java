@@ -64,11 +64,6 @@ public interface Leadership {
         return "";
     }
 
-    /** Grows with each change of this node's metadata. */
-    default long metadataIndex() {
-        return 0;
-    }
-
     /** Completes when this node has applied every change that was committed before the call. Fails without a quorum. */
     default CompletionStage<?> catchUp() {
         return CompletableFuture.completedFuture(null);

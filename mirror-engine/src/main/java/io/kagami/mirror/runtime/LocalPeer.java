@@ -207,18 +207,18 @@ final class LocalPeer implements MirrorPeer {
     private CompletableFuture<List<TopicResult>> toConfirm(
             Coordination current, CompletableFuture<List<TopicResult>> confirmed) {
         Leadership leadership = mirror.leadership();
-        long index = leadership.metadataIndex();
+        // Proposed before the command's own record, so that it adds no round trip.
+        CompletionStage<?> barrier = leadership.catchUp();
         CompletableFuture<List<TopicResult>> results = new CompletableFuture<>();
         mirror.onLoop(
                 results,
                 topics -> {
-                    if (leadership.metadataIndex() != index
-                            || topics.stream().allMatch(topic -> topic.errorCode() != 0)) {
+                    if (topics.stream().allMatch(topic -> topic.errorCode() != 0)) {
                         confirmed.complete(topics);
                         return;
                     }
                     mirror.onLoop(
-                            leadership.catchUp(),
+                            retryIfFailed(barrier),
                             done -> {
                                 if (leadership.coordinatorTerm(mirror.name()) == current.term()) {
                                     confirmed.complete(topics);
@@ -230,6 +230,13 @@ final class LocalPeer implements MirrorPeer {
                 },
                 confirmed::completeExceptionally);
         return results;
+    }
+
+    /** A drain can outlast an outage of the quorum. */
+    private CompletionStage<?> retryIfFailed(CompletionStage<?> barrier) {
+        return barrier.toCompletableFuture().isCompletedExceptionally()
+                ? mirror.leadership().catchUp()
+                : barrier;
     }
 
     private Refused notCoordinator() {
