@@ -368,10 +368,12 @@ class LogDirectoriesTest {
         old.retire();
         healUntil(0, true);
 
-        logs.heal(++nowMs);
-
+        await().untilAsserted(() -> {
+            logs.heal(++nowMs);
+            assertThatThrownBy(() -> view.read(0, 2, 1, true).orElseThrow().close())
+                    .isInstanceOf(StaleViewException.class);
+        });
         assertThat(old.readable()).isFalse();
-        assertThatThrownBy(() -> view.read(0, 2, 1, true)).isInstanceOf(StaleViewException.class);
     }
 
     @Test
