@@ -299,6 +299,7 @@ final class FetchSessions {
                     || answer.errorCode() != Errors.NONE.code()
                     || answer.highWatermark() != cached.highWatermark
                     || answer.logStartOffset() != cached.logStartOffset
+                    || missedLogStart(session, wanted, answer)
                     || answer.divergingEpoch().epoch() >= 0) {
                 news.put(wanted, answer);
                 remember(cached, answer);
@@ -312,9 +313,16 @@ final class FetchSessions {
         return news;
     }
 
-    /** After an error the next good answer is news in any case. */
+    /** A follower that did not apply a response, or only truncated its log, cannot join the ISR until it is sent the log start offset again. */
+    private static boolean missedLogStart(FetchSession session, Wanted wanted, PartitionData answer) {
+        return session.connection.isBroker() && wanted.startOffset() < answer.logStartOffset();
+    }
+
+    /** After an error or a divergence, the next response includes the partition in any case. */
     private static void remember(Cached cached, PartitionData answer) {
-        cached.highWatermark = answer.errorCode() == Errors.NONE.code() ? answer.highWatermark() : -1;
+        boolean applied = answer.errorCode() == Errors.NONE.code()
+                && answer.divergingEpoch().epoch() < 0;
+        cached.highWatermark = applied ? answer.highWatermark() : -1;
         cached.logStartOffset = answer.logStartOffset();
     }
 

@@ -22,6 +22,8 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class FetchSessionsTest {
     private static final short BY_NAME = 12;
@@ -92,6 +94,26 @@ class FetchSessionsTest {
         now += FetchSessions.EVICT_MS + 1;
         assertThat(open(wide(130_000))).isZero();
         assertThat(sessions.open(request(id, 1), BY_NAME, connection).error()).isEqualTo(Errors.NONE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 0, 1", "true, 3, 0", "false, -1, 0"})
+    void theLogStartOffsetIsRepeatedUntilAFollowerHasIt(boolean broker, long reportedStart, int partitionsSent) {
+        if (broker) {
+            connection.recognizeAsBroker();
+        }
+        FetchTopic topic = topic("a", 0);
+        topic.partitions().get(0).setLogStartOffset(reportedStart);
+        int id = startingAtThree(sessions.open(request(0, 0, topic), BY_NAME, connection))
+                .sessionId();
+
+        assertThat(partitions(startingAtThree(sessions.open(request(id, 1), BY_NAME, connection))))
+                .isEqualTo(partitionsSent);
+    }
+
+    private static FetchResponseData startingAtThree(Turn turn) {
+        Wanted only = turn.partitions().get(0);
+        return turn.answer(Map.of(only, data(only, 5, 0).setLogStartOffset(3)));
     }
 
     @Test
