@@ -10,6 +10,8 @@
   <properties>
     <!-- many tests wait for a timeout or a disk -->
     <forkCount>4</forkCount>
+    <!-- starts the longest class, ClusterNetworkTest, early -->
+    <surefire.runOrder>reversealphabetical</surefire.runOrder>
   </properties>
 
   <dependencies>

@@ -44,6 +44,10 @@ final class KagamiProcess implements AutoCloseable {
     /** Halves the CPU time of a start; the benchmark and the demo run the launcher's own choice. */
     private static final String FIRST_COMPILER = "-XX:TieredStopAtLevel=1 ";
 
+    /** Tracks every buffer, but does not record a stack trace for each read and write. */
+    private static final String LEAK_DETECTION =
+            "-Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true ";
+
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     private final String name;
@@ -156,8 +160,8 @@ final class KagamiProcess implements AutoCloseable {
             builder.environment()
                     .put(
                             "KAGAMI_JVM_OPTS",
-                            "-Dio.netty.leakDetection.level=paranoid -XX:MaxDirectMemorySize=256m " + FIRST_COMPILER
-                                    + jvmOptions + " " + failpointOption);
+                            LEAK_DETECTION + "-XX:MaxDirectMemorySize=256m " + FIRST_COMPILER + jvmOptions + " "
+                                    + failpointOption);
             process = builder.start();
             Process started = process;
             Runtime.getRuntime().addShutdownHook(new Thread(started::destroyForcibly, "end-" + name));

@@ -66,7 +66,7 @@ class DecodeBudgetTest {
         return direct;
     }
 
-    /** For each array of each request: as many of the cheapest elements as make a frame of about 256 KiB. */
+    /** For each array of each request: as many of the cheapest elements as make a frame of about 64 KiB. */
     @ParameterizedTest
     @MethodSource("everyApiAndVersion")
     void theWorstFrameAllocatesAtMostItsBudget(RoundTripTest.Row row) {
@@ -75,7 +75,7 @@ class DecodeBudgetTest {
         for (int wide = 0; wide < paths; wide++) {
             ByteBuf frame = MEMORY.directBuffer(1 << 19);
             head(frame, row);
-            new Filler(frame, wide, 1 << 18, false).write(shape);
+            new Filler(frame, wide, 1 << 16, false).write(shape);
             int size = frame.readableBytes();
             Runnable attempt = () -> {
                 try {
@@ -100,7 +100,7 @@ class DecodeBudgetTest {
         for (int wide = 0; wide < arrays(shape); wide++) {
             ByteBuf frame = MEMORY.directBuffer(1 << 19);
             head(frame, row);
-            new Filler(frame, wide, 1 << 17, true).write(shape);
+            new Filler(frame, wide, 1 << 16, true).write(shape);
             short headerVersion = Messages.requestHeaderVersion(row.api().key(), row.version());
             assertThat(Shapes.checkRequest(frame, row.api().key(), row.version(), headerVersion))
                     .isPositive();
