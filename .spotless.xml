@@ -27,7 +27,7 @@
             <phase>process-sources</phase>
             <goals><goal>check</goal></goals>
             <configuration>
-              <java><includes><include>*/src/*/java/**/*.java</include></includes></java>
+              <java><includes><include>*/src/*/java/**/*.java</include><include>*/*/src/*/java/**/*.java</include></includes></java>
             </configuration>
           </execution>
         </executions>

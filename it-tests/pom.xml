@@ -13,7 +13,6 @@
     <kerby.version>2.1.0</kerby.version>
     <!-- the test JVMs mostly wait for other processes -->
     <test.forks>3</test.forks>
-    <coverage.jvm></coverage.jvm>
   </properties>
 
   <dependencies>
@@ -27,11 +26,6 @@
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-common</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-buffer</artifactId><scope>test</scope></dependency>
-    <!-- the simulation rewrites waits, reads the nodes' meters and logs, and runs the CLI -->
-    <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId><version>9.9.1</version><scope>test</scope></dependency>
-    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <!-- the second kind of source; needs a container engine, the default needs none -->
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-kafka</artifactId><scope>test</scope></dependency>
@@ -68,27 +62,6 @@
         </configuration>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- only the manifest matters; the agent's classes are on the class path of the tests -->
-            <id>simulation-agent</id>
-            <phase>process-test-classes</phase>
-            <goals><goal>jar</goal></goals>
-            <configuration>
-              <classifier>agent</classifier>
-              <archive>
-                <manifestEntries>
-                  <Premain-Class>io.kagami.sim.runtime.SimAgent</Premain-Class>
-                  <Can-Retransform-Classes>true</Can-Retransform-Classes>
-                  <Can-Redefine-Classes>true</Can-Redefine-Classes>
-                </manifestEntries>
-              </archive>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- one goal runs them all: the checks of the architecture and the tests against real Kafka -->
@@ -106,23 +79,7 @@
             <kagami.it.ports>1${surefire.forkNumber}000</kagami.it.ports>
             <kagami.it.dir>${project.build.directory}/it/${surefire.forkNumber}</kagami.it.dir>
           </systemPropertyVariables>
-          <excludedGroups>simulation,${test.excluded.tags}</excludedGroups>
         </configuration>
-        <executions>
-          <execution>
-            <id>simulation</id>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <groups>simulation</groups>
-              <forkCount>1C</forkCount>
-              <excludedGroups combine.self="override">${test.excluded.tags}</excludedGroups>
-              <!-- hashCode=2 makes identity hashes constant, so that a seed replays in every JVM. -->
-              <argLine>${coverage.jvm} -javaagent:${project.build.directory}/${project.build.finalName}-agent.jar
-                -XX:+UnlockExperimentalVMOptions -XX:hashCode=2
-                -XX:+UseSerialGC -Xmx2g -Xmn256m ${test.jvm} -Dio.netty.leakDetection.level=disabled -Djqwik.database=</argLine>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>

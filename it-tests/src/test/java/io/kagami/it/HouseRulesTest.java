@@ -22,7 +22,7 @@ class HouseRulesTest {
     @Test
     void theTreeIsSeen() {
         assertThat(Checkout.files(".java")).hasSizeGreaterThan(40);
-        assertThat(Checkout.files("pom.xml")).hasSize(Checkout.MODULES.size() + 2);
+        assertThat(Checkout.files("pom.xml")).hasSize(Checkout.MODULES.size() + 3);
     }
 
     @Test

@@ -1,0 +1,146 @@
+package io.kagami.sim.replication;
+
+import static io.kagami.sim.mutant.Mutant.edit;
+
+import io.kagami.sim.fault.Fault;
+import io.kagami.sim.mutant.Mutant;
+import io.kagami.sim.world.Invariant;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The swarm finds each of these bugs. To save time, it runs with the faults that matter to the bug; {@code -Dunaimed} lets each seed choose. */
+class ReplicationMutantsTest {
+    private static final Set<Invariant> LOSS =
+            Set.of(Invariant.DURABILITY, Invariant.CONSISTENCY, Invariant.GROUP_OFFSETS);
+
+    private static final String AUDIT = "broker/replication/DirectoryAudit";
+    private static final String DOUBTFUL = "!DirectoryStamp.isCurrent(found, broker)";
+
+    private static final List<Mutant> ALL = List.of(
+            mutant(
+                    "a follower acknowledges what it has not received",
+                    LOSS,
+                    mix -> mix.only(Fault.DELAY),
+                    edit(
+                            "broker/api/fetch/FollowerReader",
+                            "wanted.currentLeaderEpoch(), offset, wanted",
+                            "wanted.currentLeaderEpoch(), view.endOffset(), wanted")),
+            mutant(
+                    "the high watermark rises below the minimum ISR",
+                    LOSS,
+                    mix -> mix.only(Fault.STOP, Fault.ISOLATION),
+                    edit(
+                            "broker/core/replication/ReplicaState",
+                            "return image.isr().size() < minIsr;",
+                            "return false;"),
+                    edit("broker/partition/ReplicaRole", "watermarks != null && image.isr().size() < minIsr", "false")),
+            mutant(
+                    "a follower keeps divergent records",
+                    LOSS,
+                    mix -> mix.only(Fault.ISOLATION, Fault.ONE_WAY_CUT),
+                    edit(
+                            "broker/api/fetch/FollowerReader",
+                            "Divergence.find(view, offset, wanted.lastFetchedEpoch())",
+                            "Optional.empty()")),
+            mutant(
+                    "a power loss counts as a clean shutdown",
+                    LOSS,
+                    mix -> mix.only(Fault.POWER_LOSS, Fault.SITE_RESTART),
+                    edit("broker/core/cluster/PartitionChange", "if (!clean)", "if (false)"),
+                    edit("broker/partition/PartitionTable", "? null : Failure.RECOVERED", "? null : null")),
+            mutant(
+                    "an older data directory counts as current",
+                    LOSS,
+                    mix -> mix.only(Fault.PLANNED_OUTAGE, Fault.OLDER_DATA),
+                    edit(AUDIT, DOUBTFUL, "false")),
+            mutant(
+                    "an empty log is created before its loss is durable",
+                    LOSS,
+                    mix -> {
+                        mix.minIsr = 1;
+                        mix.only(Fault.PLANNED_OUTAGE, Fault.EMPTY_DISK, Fault.CRASH_AT_DISK_CALL);
+                    },
+                    edit(
+                            AUDIT,
+                            "BrokerReports.losses(",
+                            """
+                            for (PartitionId id : missing) {
+                                LogName name = new LogName(image.topic(id.topicId()).orElseThrow().name(), id.partition());
+                                if (logs.get(name).isEmpty()) {
+                                    logs.create(name, Uuids.toJava(id.topicId()), io.kagami.log.LogOptions.DEFAULT);
+                                }
+                            }
+                            BrokerReports.losses(
+                            """),
+                    // The two later guards against the same loss.
+                    edit(AUDIT, DOUBTFUL, "found.isPresent() && " + DOUBTFUL),
+                    edit(
+                            "broker/core/cluster/LogComparison",
+                            "(predecessor.test(id) || returned.test(id))",
+                            "(false && (predecessor.test(id) || returned.test(id)))")),
+            mutant(
+                    "a follower fetches past removed tombstones and markers",
+                    Set.of(Invariant.ISOLATION, Invariant.DELETION, Invariant.DURABILITY, Invariant.CONSISTENCY),
+                    mix -> {
+                        mix.compaction = true;
+                        mix.transactions = true;
+                        mix.only(Fault.KILL);
+                    },
+                    edit("broker/partition/ReplicaRole", "guard.mayContinue(fetch, lastEpoch, view)", "true"),
+                    edit(
+                            "broker/partition/ReplicaRole",
+                            "guard.removalBound(node.nowMs().getAsLong())",
+                            "Long.MAX_VALUE")),
+            mutant(
+                    "a voter with an empty disk is not replaced",
+                    Set.of(Invariant.PROGRESS),
+                    mix -> mix.only(Fault.EMPTY_DISK),
+                    edit("raft/group/Replacements", "membership.learners().size() < LEARNERS_MAX", "false")),
+            mutant(
+                    "the election timeout is fixed and includes the flush",
+                    Set.of(Invariant.PROGRESS),
+                    mix -> {
+                        mix.faultsMs = 0;
+                        mix.finalForceMs = 150;
+                    },
+                    edit(
+                            "raft/consensus/ElectionTimer",
+                            "nowMs + timeoutMs + voteFlushMs + random.nextLong(spreadMs + 1)",
+                            "nowMs - voteFlushMs + timeouts.electionMs() + random.nextLong(100)")),
+            mutant(
+                    "records may fill the disk",
+                    Set.of(Invariant.NO_CRASH),
+                    mix -> {
+                        mix.sharedDisk = true;
+                        mix.only(Fault.FULL_DISKS, Fault.KILL);
+                    },
+                    edit(
+                            "log/disk/DiskSpace",
+                            "SpaceFloor.bytes(floorSetting.getAsLong(), now.capacityBytes())",
+                            "0")));
+
+    private static Mutant mutant(String name, Set<Invariant> expected, Consumer<Mix> aim, Mutant.Edit... edits) {
+        Consumer<Mix> aimed = mix -> {
+            mix.plain();
+            aim.accept(mix);
+        };
+        return new Mutant(
+                name,
+                expected,
+                seed -> ReplicationSwarm.run(seed, System.getProperty("unaimed") == null ? aimed : mix -> {}),
+                List.of(edits));
+    }
+
+    static List<Mutant> mutants() {
+        return Mutant.selected(ALL);
+    }
+
+    @ParameterizedTest
+    @MethodSource("mutants")
+    void isDetected(Mutant mutant) {
+        mutant.requireDetected();
+    }
+}
