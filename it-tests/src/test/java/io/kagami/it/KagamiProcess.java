@@ -161,13 +161,18 @@ final class KagamiProcess implements AutoCloseable {
                     .put(
                             "KAGAMI_JVM_OPTS",
                             LEAK_DETECTION + "-XX:MaxDirectMemorySize=256m " + FIRST_COMPILER + jvmOptions + " "
-                                    + failpointOption);
+                                    + failpointOption + " " + archiveOptions());
             process = builder.start();
             Process started = process;
             Runtime.getRuntime().addShutdownHook(new Thread(started::destroyForcibly, "end-" + name));
         } catch (IOException e) {
             throw new UncheckedIOException("cannot start Kagami in " + dir, e);
         }
+    }
+
+    private String archiveOptions() throws IOException {
+        boolean shared = distribution.equals(Checkout.distribution()) && !jvmOptions.contains("Archive");
+        return shared ? ServerArchive.options() : "";
     }
 
     void awaitReady() {
