@@ -100,8 +100,8 @@
     <leak.detection>-Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true</leak.detection>
     <!-- a module adds its own test flags here -->
     <module.jvm></module.jvm>
-    <!-- test JVMs per module; most modules depend on the previous one, so -T alone leaves a core idle -->
-    <forkCount>2</forkCount>
+    <!-- test JVMs per module; each takes seconds to warm up, so only modules that hold up the build use more -->
+    <forkCount>1</forkCount>
     <!-- the JUnit tag that the quick tier leaves out; see docs/testing.md -->
     <test.excluded.tags>full</test.excluded.tags>
   </properties>
@@ -212,7 +212,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.5.3</version>
           <configuration>
-            <!-- seeds are fixed, so jqwik needs no database of failures, which both JVMs would write.
+            <!-- seeds are fixed, so jqwik needs no database of failures, which several JVMs would write.
                  Surefire can report success for a JVM that ran out of memory and skipped its remaining classes, unless that JVM exits. -->
             <argLine>${chronicle.jvm} -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError ${test.jvm} ${module.jvm} ${leak.detection} -Djqwik.database=</argLine>
             <excludedGroups>${test.excluded.tags}</excludedGroups>

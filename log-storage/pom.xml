@@ -7,6 +7,10 @@
   <name>Kagami log-storage</name>
   <description>One partition is one directory of segments</description>
 
+  <properties>
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <dependency><groupId>net.openhft</groupId><artifactId>chronicle-bytes</artifactId></dependency>
     <dependency><groupId>net.openhft</groupId><artifactId>chronicle-core</artifactId></dependency>

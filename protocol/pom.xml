@@ -7,11 +7,6 @@
   <name>Kagami protocol</name>
   <description>Speak Kafka, as server and as client</description>
 
-  <properties>
-    <!-- the decoder's tests run long enough for the optimizing compiler -->
-    <test.jvm></test.jvm>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.netty</groupId><artifactId>netty-buffer</artifactId></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-base</artifactId></dependency>

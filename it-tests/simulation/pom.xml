@@ -11,8 +11,7 @@
   <description>Whole nodes on one thread, from a seed</description>
 
   <properties>
-    <!-- runs beside the integration tests, which use the rest of the machine -->
-    <forkCount>1</forkCount>
+    <forkCount>2</forkCount>
     <coverage.jvm></coverage.jvm>
   </properties>
 
