@@ -38,6 +38,7 @@ final class StateShards implements StateCalls, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StateShards.class);
 
     private final Cluster cluster;
+    private final ClusterLeadership leadership;
     private final InternalTopic topic;
     private final InstantSource clock;
     private final Executor later;
@@ -112,6 +113,7 @@ final class StateShards implements StateCalls, AutoCloseable {
 
     StateShards(Cluster cluster, Partitions partitions, InternalTopic topic, InstantSource clock, Executor later) {
         this.cluster = cluster;
+        this.leadership = new ClusterLeadership(cluster);
         this.topic = topic;
         this.clock = clock;
         this.later = later;
@@ -301,7 +303,7 @@ final class StateShards implements StateCalls, AutoCloseable {
     public CompletionStage<Void> putOffsets(
             int shard, int coordinator, String mirror, Map<StoreKey.OfSynced, Long> offsets) {
         return shards.get(shard).submit(writes -> {
-            if (new ClusterLeadership(cluster).coordinator(mirror) != coordinator) {
+            if (leadership.coordinator(mirror) != coordinator) {
                 throw new Refused(
                         Errors.FENCED_LEADER_EPOCH.code(),
                         "node " + coordinator + " is no longer the mirror's coordinator");

@@ -66,12 +66,14 @@ public final class MirrorHandler {
     private static final Logger LOG = LoggerFactory.getLogger(MirrorHandler.class);
 
     private final Cluster cluster;
+    private final CurrentImage currentImage;
     private final MirrorEngine engine;
     private final ConfigAdmission admission;
 
     public MirrorHandler(Cluster cluster, MirrorEngine engine, ConfigAdmission admission) {
         this.admission = admission;
         this.cluster = cluster;
+        this.currentImage = new CurrentImage(cluster);
         this.engine = engine;
     }
 
@@ -242,7 +244,7 @@ public final class MirrorHandler {
             changes.putAll(request.changes());
             return Optional.empty();
         };
-        return new CurrentImage(cluster)
+        return currentImage
                 .get()
                 .thenCompose(image ->
                         new MirrorAlteration(cluster, admission).alter(request.mirror(), wanted, false, access))
