@@ -36,6 +36,7 @@ final class MirrorSwarm {
     private static final long DETECTION_MS = 70_000;
 
     private static final int CHECKS_MAX = 5;
+    private static final int RESUMES_MAX = 20;
     private static final List<Event> DURING_DRAIN =
             List.of(Event.PRODUCE, Event.NEW_TOPIC, Event.QUOTA, Event.COMMIT, Event.MOVE_GROUP, Event.DELETE_GROUP);
 
@@ -238,8 +239,18 @@ final class MirrorSwarm {
         commands.attempt(() -> world.operator.recover("all"));
         boolean restarts = world.random.nextBoolean();
         world.run(5 * POLL_MS);
-        awaitEqual(() -> topics().forEach(topic -> commands.attempt(() -> repair(topic, restarts))));
+        Runnable repairs = () -> topics().forEach(topic -> commands.attempt(() -> repair(topic, restarts)));
+        awaitEqual(repairs);
+        // A resume that timed out can still take effect later, when nobody recovers what then fails.
+        for (int retries = 0; topics().stream().anyMatch(this::awaitsResume); retries++) {
+            Violation.require(retries < RESUMES_MAX, Invariant.PROGRESS, () -> "A topic stays paused");
+            awaitEqual(repairs);
+        }
         awaitRecovery();
+    }
+
+    private boolean awaitsResume(TopicImage topic) {
+        return topic.desired() == Desired.PAUSED && hasSource(topic);
     }
 
     /** What an operator does who wants the topic to be mirrored. */
