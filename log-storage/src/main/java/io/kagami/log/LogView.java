@@ -6,7 +6,8 @@ import java.util.OptionalLong;
 
 /**
  * An immutable picture of one log, replaced at every change by the writer; any thread may use it and never waits.
- * Offsets are as in Kafka: start inclusive, end, high watermark and last stable offset exclusive.
+ * Offsets are as in Kafka: start inclusive, end, high watermark and last stable offset exclusive. Every method that reads a segment throws
+ * {@link StaleViewException} if that segment was deleted or closed after the view was taken.
  */
 public interface LogView {
     long startOffset();
@@ -30,7 +31,6 @@ public interface LogView {
      * with {@code atLeastOne} one whole batch however large. Empty when there is nothing below the limits.
      *
      * @throws IllegalArgumentException when offset is below start or above end
-     * @throws StaleViewException when its segment was deleted after this view was taken
      * @throws StorageFault when the disk fails
      */
     Optional<LogSlice> read(long offset, long upperOffset, int bytesMax, boolean atLeastOne);

@@ -1,6 +1,7 @@
 package io.kagami.broker.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.api.fetch.FetchHandler;
 import io.kagami.broker.api.fetch.OffsetsHandler;
@@ -10,6 +11,8 @@ import io.kagami.broker.partition.PartitionTableTest.Image;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
+import io.kagami.log.LogView;
+import io.kagami.log.StaleViewException;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.core.Desired;
 import io.kagami.protocol.Request;
@@ -18,6 +21,7 @@ import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.netty.util.HashedWheelTimer;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -28,6 +32,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -412,5 +417,39 @@ class ReadCommittedTest {
                 get(offsets.offsetForLeaderEpoch(request(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 4, body), session));
         var end = answer.topics().iterator().next().partitions().get(0);
         return end.leaderEpoch() + ":" + end.endOffset();
+    }
+
+    /** The log is closed between the handler's call of {@code view()} and its read. */
+    @Test
+    void aStaleViewIsARetriableError() throws Exception {
+        get(partition.appendMirrored(
+                0,
+                new BatchBuilder(Codec.NONE)
+                        .leaderEpoch(3)
+                        .append(FIRST_MS, null, new byte[40])
+                        .build()));
+        LogView stale = partition.view();
+        Partition pinned = overriding(Partition.class, partition, Map.of("view", stale, "readable", true));
+        Partitions partitions = overriding(Partitions.class, table, Map.of("get", Optional.of(pinned)));
+        fetches.stop();
+        fetches = new FetchHandler(
+                partitions, timer, 1 << 20, 10, listener -> new FetchHandler.Here(1, "h", 1), InstantSource.system());
+        offsets = new OffsetsHandler(partitions, 1 << 20);
+        logs.close();
+        assertThatThrownBy(() -> stale.read(0, 1, 1, true)).isInstanceOf(StaleViewException.class);
+
+        assertThat(only(get(fetch(new FetchPartition().setFetchOffset(0), 1))).errorCode())
+                .isEqualTo(Errors.KAFKA_STORAGE_ERROR.code());
+        assertThat(listed(FIRST_MS).errorCode()).isEqualTo(Errors.KAFKA_STORAGE_ERROR.code());
+    }
+
+    /** @param results by method name */
+    private static <T> T overriding(Class<T> type, T delegate, Map<String, Object> results) {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(),
+                new Class<?>[] {type},
+                (proxy, method, arguments) -> results.containsKey(method.getName())
+                        ? results.get(method.getName())
+                        : method.invoke(delegate, arguments)));
     }
 }

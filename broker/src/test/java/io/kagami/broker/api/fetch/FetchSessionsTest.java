@@ -111,6 +111,24 @@ class FetchSessionsTest {
                 .isEqualTo(partitionsSent);
     }
 
+    @Test
+    void aPartitionIsSentAgainAfterADivergence() {
+        int id = open(topic("a", 0));
+        Turn turn = sessions.open(request(id, 1), BY_NAME, connection);
+        Wanted only = turn.partitions().get(0);
+        turn.answer(Map.of(
+                only,
+                data(only, 5, 0)
+                        .setDivergingEpoch(new FetchResponseData.EpochEndOffset()
+                                .setEpoch(1)
+                                .setEndOffset(2))));
+
+        assertThat(partitions(answer(sessions.open(request(id, 2), BY_NAME, connection), 5, 0)))
+                .isEqualTo(1);
+        assertThat(partitions(answer(sessions.open(request(id, 3), BY_NAME, connection), 5, 0)))
+                .isZero();
+    }
+
     private static FetchResponseData startingAtThree(Turn turn) {
         Wanted only = turn.partitions().get(0);
         return turn.answer(Map.of(only, data(only, 5, 0).setLogStartOffset(3)));
