@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -43,9 +44,9 @@ class RaftSimulationTest {
 
     @Test
     void theFirstSeedsPass() {
-        for (long seed = 1; seed <= QUICK_SEEDS; seed++) {
-            run(seed);
-        }
+        Long replayed = Long.getLong("seed");
+        (replayed == null ? LongStream.rangeClosed(1, QUICK_SEEDS) : LongStream.of(replayed))
+                .forEach(seed -> run(seed));
     }
 
     @Test
