@@ -27,7 +27,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
  * Our broker as a user runs it: {@code bin/kagami server --config FILE} of the distribution in a process of its own, with Netty's
- * leak detector at its strictest and a small heap. It keeps its data and its port over restarts. When it is closed, its log must hold
+ * leak detector tracking every buffer, and a small heap. It keeps its data and its port over restarts. When it is closed, its log must hold
  * neither a leak nor an exception that nobody caught.
  */
 final class KagamiProcess implements AutoCloseable {
@@ -60,6 +60,7 @@ final class KagamiProcess implements AutoCloseable {
     private int firstAlarmLine;
     private Path distribution = Checkout.distribution();
     private String jvmOptions = "";
+    private Path archiveToCreate;
     private String failpointOption = "";
     private int filesMax;
     private Process process;
@@ -171,8 +172,15 @@ final class KagamiProcess implements AutoCloseable {
     }
 
     private String archiveOptions() throws IOException {
-        boolean shared = distribution.equals(Checkout.distribution()) && !jvmOptions.contains("Archive");
-        return shared ? ServerArchive.options() : "";
+        if (archiveToCreate != null) {
+            return "-XX:ArchiveClassesAtExit=" + archiveToCreate + " " + ServerArchive.QUIET;
+        }
+        return distribution.equals(Checkout.distribution()) ? ServerArchive.options() : "";
+    }
+
+    /** The process writes a class-data archive when it exits, instead of using the shared one. */
+    void archiveClassesTo(Path archive) {
+        archiveToCreate = archive;
     }
 
     void awaitReady() {

@@ -8,7 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
+import java.time.Instant;
 import java.util.Map;
 
 /**
@@ -16,21 +16,28 @@ import java.util.Map;
  * test's broker lives.
  */
 final class ServerArchive {
+    static final String QUIET = "-Xlog:cds*=off";
+
     private ServerArchive() {}
 
     /** The JVM options that use the archive. The first call after a build creates it. */
     static synchronized String options() throws IOException {
-        long builtMs = Files.getLastModifiedTime(Checkout.distribution().resolve(".built"))
-                .toMillis();
         Path directory = Checkout.root().resolve("it-tests/target/class-data");
-        Path archive = Files.createDirectories(directory).resolve(builtMs + ".jsa");
+        Path archive = Files.createDirectories(directory).resolve(built().toEpochMilli() + ".jsa");
         try (FileChannel lock = FileChannel.open(directory.resolve("lock"), CREATE, WRITE)) {
             lock.lock();
             if (!Files.exists(archive)) {
                 create(archive);
             }
         }
-        return "-XX:SharedArchiveFile=" + archive + " -Xlog:cds*=off";
+        return "-XX:SharedArchiveFile=" + archive + " " + QUIET;
+    }
+
+    /** Maven writes the time into the file, and the launcher later makes it the file's modification time. */
+    private static Instant built() throws IOException {
+        Path marker = Checkout.distribution().resolve(".built");
+        String time = Files.readString(marker).strip();
+        return time.isEmpty() ? Files.getLastModifiedTime(marker).toInstant() : Instant.parse(time);
     }
 
     private static void create(Path archive) throws IOException {
@@ -41,7 +48,7 @@ final class ServerArchive {
         }
         Path partial = archive.resolveSibling("partial");
         try (KagamiProcess kagami = KagamiProcess.stopped("class-data", Map.of())) {
-            kagami.jvmOptions(List.of("-XX:ArchiveClassesAtExit=" + partial, "-Xlog:cds*=off"));
+            kagami.archiveClassesTo(partial);
             kagami.start();
         }
         Files.move(partial, archive);
