@@ -20,11 +20,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** SIGKILL at any moment loses nothing and doubles nothing. Rounds: {@code -Dcrash.rounds=} (20). */
 @ExtendWith(Sources.class)
+@FullTier
 class CrashIT {
     private static final int PARTITIONS = 3;
 
     @Test
-    @FullTier
     void m29_killedAtRandomMomentsTheMirrorStillEndsWithoutGapAndWithoutDuplicate(SourceKafka source) {
         String topic = "crash";
         int rounds = Integer.getInteger("crash.rounds", 20);

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** One writer: a mirror topic is read-only until it is stopped, then it is an ordinary topic at once. */
 @ExtendWith(Sources.class)
+@FullTier
 class ProduceRefusedIT {
     @Test
     void aProducerIsToldWhichMirrorOwnsTheTopicAndMayWriteAfterTheStop(SourceKafka source) {
