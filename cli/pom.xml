@@ -8,7 +8,9 @@
   <description>The kagami command and the distribution</description>
 
   <properties>
-    <forkCount>2</forkCount>
+    <!-- two classes in io.kagami.cli.demo wait for Kafka to start, so they begin first and the others run beside them -->
+    <forkCount>3</forkCount>
+    <surefire.runOrder>reversealphabetical</surefire.runOrder>
   </properties>
 
   <dependencies>
