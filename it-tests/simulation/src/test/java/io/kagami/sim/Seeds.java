@@ -9,6 +9,11 @@ import java.util.stream.LongStream;
 public final class Seeds {
     private Seeds() {}
 
+    /** Whether a property overrides the test's default seeds. */
+    public static boolean chosen() {
+        return System.getProperty("seed") != null || System.getProperty("seeds") != null;
+    }
+
     public static LongStream range(int countByDefault) {
         long from = Long.getLong("seed", Long.getLong("seeds.from", 1));
         return LongStream.range(

@@ -52,7 +52,12 @@ public final class Faults {
 
     /** Blocks for that long. The last faults are still active on return. */
     public void run(long durationMs) {
-        List<Fault> choices = kinds.stream().sorted().toList();
+        run(durationMs, kinds);
+    }
+
+    /** Starts only some kinds. The others still occur as parts of these, such as a damaged disk in an outage. */
+    public void run(long durationMs, Set<Fault> started) {
+        List<Fault> choices = started.stream().sorted().toList();
         int calmMs = 1_000 + random.nextInt(7_000);
         for (long endMs = world.scheduler().nowMs() + durationMs;
                 world.scheduler().nowMs() < endMs; ) {

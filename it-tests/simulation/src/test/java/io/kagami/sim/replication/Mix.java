@@ -39,6 +39,10 @@ final class Mix {
 
     long faultsMs = 40_000;
     Set<Fault> faults;
+
+    /** The faults that occur only as parts of the others. */
+    Set<Fault> parts = Set.of();
+
     Ending ending;
 
     Mix(RandomGenerator random) {
@@ -84,6 +88,12 @@ final class Mix {
 
     void only(Fault first, Fault... others) {
         faults = EnumSet.of(first, others);
+    }
+
+    void outagesWith(Fault first, Fault... others) {
+        only(first, others);
+        parts = Set.copyOf(faults);
+        faults.add(Fault.PLANNED_OUTAGE);
     }
 
     /** Lost records of the coordinator leave transactions hanging, which an operator must abort. */

@@ -54,14 +54,15 @@ class ReplicationMutantsTest {
             mutant(
                     "an older data directory counts as current",
                     LOSS,
-                    mix -> mix.only(Fault.PLANNED_OUTAGE, Fault.OLDER_DATA),
+                    mix -> mix.outagesWith(Fault.OLDER_DATA),
                     edit(AUDIT, DOUBTFUL, "false")),
             mutant(
                     "an empty log is created before its loss is durable",
                     LOSS,
                     mix -> {
                         mix.minIsr = 1;
-                        mix.only(Fault.PLANNED_OUTAGE, Fault.EMPTY_DISK, Fault.CRASH_AT_DISK_CALL);
+                        mix.faultsMs = 80_000;
+                        mix.outagesWith(Fault.EMPTY_DISK, Fault.CRASH_AT_DISK_CALL);
                     },
                     edit(
                             AUDIT,
@@ -115,6 +116,7 @@ class ReplicationMutantsTest {
                     Set.of(Invariant.NO_CRASH),
                     mix -> {
                         mix.sharedDisk = true;
+                        mix.recycling = true;
                         mix.only(Fault.FULL_DISKS, Fault.KILL);
                     },
                     edit(

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
@@ -61,7 +62,9 @@ final class ReplicationSwarm {
     private void run() {
         startClients();
         awaitProgress(workload -> true);
-        faults.run(mix.faultsMs);
+        faults.run(
+                mix.faultsMs,
+                mix.faults.stream().filter(fault -> !mix.parts.contains(fault)).collect(Collectors.toSet()));
         faults.end();
         if (mix.ending == Mix.Ending.LOST_MAJORITY) {
             loseMajority();

@@ -21,7 +21,7 @@ class MirrorSwarmTest {
     void aMirrorKeepsItsPromises() {
         try {
             Seeds.forEach(SEEDS, this::run);
-            if (System.getProperty("seed") == null && System.getProperty("seeds") == null) {
+            if (!Seeds.chosen()) {
                 replay();
                 reachEveryOutcome();
             }
