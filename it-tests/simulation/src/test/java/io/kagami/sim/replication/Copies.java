@@ -86,6 +86,13 @@ final class Copies {
                 .toList();
     }
 
+    long highestLogStart(TopicPartition partition) {
+        return replicas(partition).stream()
+                .mapToLong(replica -> replica.view().startOffset())
+                .max()
+                .orElse(0);
+    }
+
     /** Whether all replicas have the same end, and know that it is committed and stable. */
     boolean atRest(TopicPartition partition) {
         List<Partition> replicas = replicas(partition);

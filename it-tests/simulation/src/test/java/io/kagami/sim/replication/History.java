@@ -30,6 +30,7 @@ final class History {
     private final Map<Integer, Long> offsets = new HashMap<>();
     private long deletionRequested;
     private long deletionAcknowledged;
+    private long highestLogStart;
 
     /** @param expires whether retention may raise the log start */
     History(TopicPartition partition, boolean compacted, boolean expires, BooleanSupplier lossAllowed) {
@@ -61,6 +62,11 @@ final class History {
         deletionAcknowledged = Math.max(deletionAcknowledged, offset);
     }
 
+    /** As in Kafka, a replica that lacks a producer's deleted batches cannot recognize their retries. */
+    void forgetDuplicatesBelow(long logStartOffset) {
+        highestLogStart = Math.max(highestLogStart, logStartOffset);
+    }
+
     void onCommitted(long offset, Write write) {
         Write before = committed.put(offset, write);
         Long earlierOffset = offsets.put(write.id(), offset);
@@ -70,7 +76,9 @@ final class History {
                     Invariant.DURABILITY,
                     () -> at(offset) + " was " + before + " and is " + write);
             require(
-                    earlierOffset == null || earlierOffset == offset,
+                    earlierOffset == null
+                            || earlierOffset == offset
+                            || Math.min(earlierOffset, offset) < highestLogStart,
                     Invariant.CONSISTENCY,
                     () -> write + " is at " + at(offset) + " and at " + earlierOffset);
         }
@@ -78,6 +86,7 @@ final class History {
 
     /** @param deletedBefore {@link #deletedBelow} when the read began; 0 if a former leader may have served it */
     void onLogStart(long startOffset, long deletedBefore) {
+        forgetDuplicatesBelow(startOffset);
         if (!lossAllowed.getAsBoolean()) {
             require(
                     expires || startOffset <= deletionRequested,

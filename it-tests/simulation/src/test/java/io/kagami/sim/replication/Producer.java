@@ -74,6 +74,7 @@ final class Producer extends Workload {
         try {
             long offset = records.produce(history.partition, null, bytes);
             copies.requireEnough(history.partition, offset);
+            history.forgetDuplicatesBelow(copies.highestLogStart(history.partition));
             for (Write write : batch) {
                 history.onCommitted(offset++, write);
             }
