@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
@@ -44,6 +45,9 @@ final class HistoryClients {
             "reconnect.backoff.max.ms", 100,
             "retry.backoff.ms", 20,
             "retry.backoff.max.ms", 100,
+            // After stale metadata from an isolated node, a consumer that validates its position does not ask again by
+            // itself.
+            "metadata.max.age.ms", 2_000,
             "request.timeout.ms", 5_000);
 
     private final String bootstrap;
@@ -262,17 +266,23 @@ final class HistoryClients {
                         from,
                         to));
             }
-            return new Place(place.reader(), next);
+            OffsetAndMetadata reached = polled.nextOffsets().get(partition);
+            return new Place(place.reader(), next, reached == null ? place.leaderEpoch() : reached.leaderEpoch());
         });
     }
 
-    private record Place(String reader, long position) {}
+    /**
+     * @param leaderEpoch is committed with the position, as by {@code commitSync()}. Without it, the next member can ask a deposed leader for an offset
+     *     above its log end, and be reset (KIP-320).
+     */
+    private record Place(String reader, long position, Optional<Integer> leaderEpoch) {}
 
     private void follow(String reader, boolean committedOnly) {
         try (KafkaConsumer<byte[], byte[]> consumer = consumer(isolation(committedOnly))) {
             consumer.assign(partitions);
             Map<TopicPartition, Place> at = new HashMap<>();
-            partitions.forEach(partition -> at.put(partition, new Place(reader, consumer.position(partition))));
+            partitions.forEach(
+                    partition -> at.put(partition, new Place(reader, consumer.position(partition), Optional.empty())));
             while (!read.get()) {
                 poll(consumer, at, null, committedOnly);
             }
@@ -318,7 +328,7 @@ final class HistoryClients {
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
         at.forEach((partition, place) -> {
             if (place.position() > 0) {
-                offsets.put(partition, new OffsetAndMetadata(place.position()));
+                offsets.put(partition, new OffsetAndMetadata(place.position(), place.leaderEpoch(), ""));
             }
         });
         if (offsets.isEmpty()) {
@@ -361,7 +371,10 @@ final class HistoryClients {
                 // nothing committed means from the start, which is 0
                 add(new Op.Committed(
                         topic, partition.partition(), position == 0 ? -1 : position, from, System.nanoTime()));
-                at.put(partition, new Place(reader + "." + times, position));
+                Optional<Integer> leaderEpoch = Optional.ofNullable(
+                                consumer.committed(Set.of(partition)).get(partition))
+                        .flatMap(OffsetAndMetadata::leaderEpoch);
+                at.put(partition, new Place(reader + "." + times, position, leaderEpoch));
             }
         }
 
