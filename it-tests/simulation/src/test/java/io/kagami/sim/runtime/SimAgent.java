@@ -3,6 +3,7 @@ package io.kagami.sim.runtime;
 import java.lang.instrument.ClassFileTransformer;
 import java.lang.instrument.Instrumentation;
 import java.lang.instrument.UnmodifiableClassException;
+import java.lang.invoke.MethodType;
 import java.security.ProtectionDomain;
 import java.util.Arrays;
 import java.util.function.UnaryOperator;
@@ -19,6 +20,7 @@ import org.objectweb.asm.Opcodes;
 public final class SimAgent implements ClassFileTransformer {
     private static final String IMMUTABLE = "java/util/ImmutableCollections";
 
+    private static final String METHOD_TYPE = "java/lang/invoke/MethodType";
     private static Instrumentation instrumentation;
 
     private SimAgent() {}
@@ -26,6 +28,8 @@ public final class SimAgent implements ClassFileTransformer {
     public static void premain(String arguments, Instrumentation jvm) throws UnmodifiableClassException {
         instrumentation = jvm;
         jvm.addTransformer(new SimAgent(), true);
+        // First, because a lambda would intern method types with the old hash.
+        jvm.retransformClasses(MethodType.class);
         jvm.retransformClasses(Arrays.stream(jvm.getAllLoadedClasses())
                 .filter(type -> type.getName().startsWith("java.util.ImmutableCollections$"))
                 .toArray(Class<?>[]::new));
@@ -44,6 +48,11 @@ public final class SimAgent implements ClassFileTransformer {
 
     @Override
     public byte[] transform(ClassLoader loader, String name, Class<?> type, ProtectionDomain domain, byte[] bytes) {
+        if (METHOD_TYPE.equals(name)) {
+            ClassWriter writer = new ClassWriter(ClassWriter.COMPUTE_MAXS);
+            new ClassReader(bytes).accept(new MethodTypeHash(writer), 0);
+            return writer.toByteArray();
+        }
         if (name != null && name.startsWith(IMMUTABLE)) {
             return rewrite(bytes, FixedSalt::new);
         }
