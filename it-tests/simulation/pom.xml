@@ -12,6 +12,10 @@
 
   <properties>
     <forkCount>2</forkCount>
+    <!-- the swarms and mutants run first, so that short classes keep both cores busy until the end -->
+    <surefire.runOrder>reversealphabetical</surefire.runOrder>
+    <!-- niceness 10: the integration tests have timeouts and often wait, and the simulation takes the CPU time that they leave -->
+    <priority.jvm>-XX:-PrintWarnings -XX:ThreadPriorityPolicy=1 -XX:JavaPriority5_To_OSPriority=10 -XX:CompilerThreadPriority=10 -XX:VMThreadPriority=10</priority.jvm>
     <coverage.jvm></coverage.jvm>
   </properties>
 
@@ -63,7 +67,7 @@
           <systemPropertyVariables><kagami.root>${maven.multiModuleProjectDirectory}</kagami.root></systemPropertyVariables>
           <!-- hashCode=2 makes identity hashes constant, so that a seed replays in every JVM. -->
           <argLine>${coverage.jvm} -javaagent:${project.build.directory}/${project.build.finalName}-agent.jar
-            -XX:+UnlockExperimentalVMOptions -XX:hashCode=2
+            -XX:+UnlockExperimentalVMOptions -XX:hashCode=2 ${priority.jvm}
             -XX:+UseSerialGC -Xmx2g -Xmn256m -XX:+ExitOnOutOfMemoryError ${test.jvm} -Dio.netty.leakDetection.level=disabled -Djqwik.database=</argLine>
         </configuration>
       </plugin>
