@@ -14,6 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Three nodes with replication factor 3 lose nodes under load. Each test ends with no failed send, no lost record and identical replicas. */
+@FullTier
 class ClusterIT {
     private static final int PARTITIONS = 3;
 
@@ -59,7 +60,6 @@ class ClusterIT {
     }
 
     @Test
-    @FullTier
     void aRollingRestartFailsNoSendAndKeepsCommittedOffsets() {
         Map<TopicPartition, OffsetAndMetadata> offsets = Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(1));
         Fill.get(cluster.admin().alterConsumerGroupOffsets("billing", offsets).all());
@@ -89,7 +89,6 @@ class ClusterIT {
     }
 
     @Test
-    @FullTier
     void aWipedNodeRejoinsAndReplacesItsVoter() {
         int id = cluster.quorum().leaderId();
         Uuid lost = cluster.directoryId(id);
