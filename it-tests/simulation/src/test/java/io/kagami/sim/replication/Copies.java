@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 
@@ -87,10 +88,13 @@ final class Copies {
     }
 
     long highestLogStart(TopicPartition partition) {
-        return replicas(partition).stream()
+        return highestLogStart(replicas(partition)).orElse(0);
+    }
+
+    private static OptionalLong highestLogStart(List<Partition> replicas) {
+        return replicas.stream()
                 .mapToLong(replica -> replica.view().startOffset())
-                .max()
-                .orElse(0);
+                .max();
     }
 
     /** Whether all replicas have the same end, and know that it is committed and stable. */
@@ -104,10 +108,7 @@ final class Copies {
     /** Judges each replica at rest as if a consumer read all of it, and compares what they would show. */
     void requireComplete(History history) {
         List<Partition> replicas = replicas(history.partition);
-        long commonStart = replicas.stream()
-                .mapToLong(replica -> replica.view().startOffset())
-                .max()
-                .orElseThrow();
+        long commonStart = highestLogStart(replicas).orElseThrow();
         List<Object> shown = new ArrayList<>();
         for (Partition replica : replicas) {
             LogView log = replica.view();
