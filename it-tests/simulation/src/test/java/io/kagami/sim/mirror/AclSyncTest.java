@@ -363,13 +363,7 @@ class AclSyncTest {
             start(READER);
             failListings(Errors.UNKNOWN_SERVER_ERROR);
             world.run(3 * INTERVAL_MS + 1_000);
-            double ageSeconds = world.world
-                    .node(1)
-                    .metrics()
-                    .get("kagami.mirror.sync.age.seconds")
-                    .tag("sync", "acls")
-                    .gauge()
-                    .value();
+            double ageSeconds = world.world.node(1).mirrorGauge("sync.age.seconds", "sync", "acls");
             if (authorizer) {
                 assertThat(ageSeconds).isGreaterThan(3 * INTERVAL_MS / 1000.0);
             } else {

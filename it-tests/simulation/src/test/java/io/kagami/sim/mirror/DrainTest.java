@@ -13,7 +13,6 @@ import io.kagami.mirror.core.Receipt;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.sim.source.SourceLog;
-import io.kagami.sim.world.Node;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.Errors;
@@ -49,12 +48,7 @@ class DrainTest {
     }
 
     private static double gauge(MirrorWorld world, String name, String... tags) {
-        Node node = world.world.node(1);
-        return node.process().call(() -> node.metrics()
-                .get("kagami.mirror." + name)
-                .tags(tags)
-                .gauge()
-                .value());
+        return world.world.node(1).mirrorGauge(name, tags);
     }
 
     private static String message(MirrorResponse response) {

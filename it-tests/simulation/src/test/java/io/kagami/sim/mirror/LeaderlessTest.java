@@ -7,18 +7,11 @@ import org.junit.jupiter.api.Test;
 
 /** The metrics of mirror partitions whose only replica is down. */
 class LeaderlessTest extends PartitionScenarios {
-    private static double gauge(Node node, String name, String... tags) {
-        return node.process().call(() -> node.metrics()
-                .get("kagami.mirror." + name)
-                .tags(tags)
-                .gauge()
-                .value());
-    }
-
     private static void assertHealthy(Node node) {
-        assertThat(gauge(node, "lag.unknown.partitions")).isZero();
-        assertThat(gauge(node, "stalled.partitions", "reason", "no_leader")).isZero();
-        assertThat(gauge(node, "caught.up.age.seconds")).isLessThan(5);
+        assertThat(node.mirrorGauge("lag.unknown.partitions")).isZero();
+        assertThat(node.mirrorGauge("stalled.partitions", "reason", "no_leader"))
+                .isZero();
+        assertThat(node.mirrorGauge("caught.up.age.seconds")).isLessThan(5);
     }
 
     @Test
@@ -35,10 +28,10 @@ class LeaderlessTest extends PartitionScenarios {
 
             world.kill(leader, false);
             world.run(35_000);
-            assertThat(gauge(observer, "lag.unknown.partitions")).isEqualTo(2);
-            assertThat(gauge(observer, "stalled.partitions", "reason", "no_leader"))
+            assertThat(observer.mirrorGauge("lag.unknown.partitions")).isEqualTo(2);
+            assertThat(observer.mirrorGauge("stalled.partitions", "reason", "no_leader"))
                     .isEqualTo(2);
-            assertThat(gauge(observer, "caught.up.age.seconds")).isGreaterThan(20);
+            assertThat(observer.mirrorGauge("caught.up.age.seconds")).isGreaterThan(20);
 
             world.restartAll();
             world.awaitEqual();

@@ -44,13 +44,7 @@ class OutageTest {
     }
 
     private static double failedPartitions(MirrorWorld world) {
-        return world.world
-                .node(1)
-                .metrics()
-                .get("kagami.mirror.partitions")
-                .tag("state", "FAILED")
-                .gauge()
-                .value();
+        return world.world.node(1).mirrorGauge("partitions", "state", "FAILED");
     }
 
     private static String sourceStatus(MirrorWorld world) {

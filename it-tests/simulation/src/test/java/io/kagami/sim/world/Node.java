@@ -7,7 +7,6 @@ import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.sim.disk.SimFileSystem;
 import io.kagami.sim.runtime.Scheduler;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -95,9 +94,13 @@ public final class Node {
         return BrokerAccess.partitions(broker);
     }
 
-    /** The node must be ready. */
-    public MeterRegistry metrics() {
-        return BrokerAccess.metrics(broker);
+    /** Reads in the node's process, because an age depends on its clock. The node must be ready. */
+    public double mirrorGauge(String name, String... tags) {
+        return process.call(() -> BrokerAccess.metrics(broker)
+                .get("kagami.mirror." + name)
+                .tags(tags)
+                .gauge()
+                .value());
     }
 
     /** The node must be ready. */
