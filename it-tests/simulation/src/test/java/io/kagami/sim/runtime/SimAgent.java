@@ -49,6 +49,7 @@ public final class SimAgent implements ClassFileTransformer {
     @Override
     public byte[] transform(ClassLoader loader, String name, Class<?> type, ProtectionDomain domain, byte[] bytes) {
         if (METHOD_TYPE.equals(name)) {
+            // Not through rewrite: no lambda may be linked before this class is transformed.
             ClassWriter writer = new ClassWriter(ClassWriter.COMPUTE_MAXS);
             new ClassReader(bytes).accept(new MethodTypeHash(writer), 0);
             return writer.toByteArray();

@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Test;
 class MirrorSwarmTest {
     private static final int SEEDS = 6;
     private static final int SEEDS_MAX = 50;
-    private static final int REPLAYS = 2;
 
     private final Map<Outcome, Integer> outcomes = new EnumMap<>(Outcome.class);
     private final List<Long> hashes = new ArrayList<>();
@@ -22,19 +21,12 @@ class MirrorSwarmTest {
         try {
             Seeds.forEach(SEEDS, this::run);
             if (!Seeds.chosen()) {
-                replay();
+                Seeds.requireReplay(hashes, seed -> MirrorSwarm.run(seed, mix -> {}));
                 reachEveryOutcome();
             }
         } finally {
             System.out.println(hashes.size() + " seeds passed with " + outcomes);
         }
-    }
-
-    private void replay() {
-        assertThat(Seeds.range(REPLAYS).mapToObj(seed -> MirrorSwarm.run(seed, mix -> {})))
-                .as("A seed determines all events and disks")
-                .doesNotHaveDuplicates()
-                .isEqualTo(hashes.subList(0, REPLAYS));
     }
 
     /** Each change of the product gives every seed another run, so no fixed set of seeds is sure to reach all. */
