@@ -57,6 +57,7 @@ final class LogLoader implements SegmentLoad.Sink {
     private ProducerSnapshots.Loaded snapshot;
     private long unbrokenFrom;
     private long removedEnd;
+    private Optional<StartDigest> digest;
 
     /**
      * What is known before.
@@ -85,7 +86,8 @@ final class LogLoader implements SegmentLoad.Sink {
             EpochHistory epochs,
             ProducerTable producers,
             ProducerSnapshots snapshots,
-            long removedEnd) {}
+            long removedEnd,
+            Optional<StartDigest> digest) {}
 
     /** @param producerExpiryMs see {@link LogOptions} */
     LogLoader(Disk disk, Path directory, SegmentSettings settings, long producerExpiryMs, long nowMs) {
@@ -102,6 +104,7 @@ final class LogLoader implements SegmentLoad.Sink {
         refuseIfGone(bases, before);
         tidy(bases);
         removedEnd = RemovalCheckpoint.read(disk, directory);
+        digest = DigestCheckpoint.read(disk, directory);
         ProducerSnapshots snapshots = ProducerSnapshots.open(disk, directory);
         snapshots.removeStray(bases);
         unbrokenFrom = bases.isEmpty() ? 0 : bases.get(0);
@@ -123,7 +126,7 @@ final class LogLoader implements SegmentLoad.Sink {
         List<Segment> segments = new ArrayList<>();
         try {
             long end = loadAll(bases, before, segments, snapshots);
-            long start = Math.max(before.startOffset(), bases.isEmpty() ? 0 : bases.get(0));
+            long start = startOffset(bases, before);
             ProducerTable producers = snapshot == null || snapshot.offset() > end ? seen : snapshot.table();
             producers.atLeast(seen.maxProducerId());
             if (snapshot != null) {
@@ -139,7 +142,15 @@ final class LogLoader implements SegmentLoad.Sink {
             epochs = epochs.truncateFromStart(start);
             EpochHistory known = before.clean() ? readEpochs(start, end).orElse(epochs) : epochs;
             return new State(
-                    SegmentList.of(segments), unbrokenFrom, start, end, known, producers, snapshots, removedEnd);
+                    SegmentList.of(segments),
+                    unbrokenFrom,
+                    start,
+                    end,
+                    known,
+                    producers,
+                    snapshots,
+                    removedEnd,
+                    digest);
         } catch (IOException | RuntimeException e) {
             snapshots.discard();
             for (Segment segment : segments) {
@@ -147,6 +158,12 @@ final class LogLoader implements SegmentLoad.Sink {
             }
             throw e;
         }
+    }
+
+    private long startOffset(List<Long> bases, Before before) {
+        long checkpointed = Math.max(
+                before.startOffset(), digest.map(StartDigest::startOffset).orElse(0L));
+        return Math.max(checkpointed, bases.isEmpty() ? 0 : bases.get(0));
     }
 
     /** A snapshot at or below it describes batches that are there for certain. */
@@ -165,7 +182,7 @@ final class LogLoader implements SegmentLoad.Sink {
         State state = null;
         try {
             long end = bases.isEmpty() ? 0 : bases.get(0);
-            long start = Math.max(before.startOffset(), end);
+            long start = startOffset(bases, before);
             for (int i = 0; i < bases.size(); i++) {
                 TrustedLoad.Loaded loaded = load.load(bases.get(i), end, i == bases.size() - 1);
                 if (loaded == null) {
@@ -196,7 +213,7 @@ final class LogLoader implements SegmentLoad.Sink {
                 EpochHistory known = readEpochs(start, end).orElse(EpochHistory.EMPTY);
                 boolean right = agree(known, list, start) && known.lastEpoch() >= epochs.lastEpoch();
                 state = right
-                        ? new State(list, unbrokenFrom, start, end, known, producers, snapshots, removedEnd)
+                        ? new State(list, unbrokenFrom, start, end, known, producers, snapshots, removedEnd, digest)
                         : null;
                 if (!right) {
                     producers.discard();

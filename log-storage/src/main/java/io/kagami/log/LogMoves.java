@@ -341,6 +341,7 @@ public final class LogMoves {
             move.copy.follow(log.view(), Pace.UNLIMITED);
             move.copy.force();
             log.removals().copyTo(move.copy.directory());
+            log.digests().copyTo(move.copy.directory());
             snapshots = ProducerSnapshots.open(disk, move.copy.directory());
             synchronized (from.monitor(name)) {
                 rename(move, log, from);

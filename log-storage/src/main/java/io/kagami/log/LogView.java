@@ -68,6 +68,11 @@ public interface LogView {
         return Removals.NONE;
     }
 
+    /** The digest of the record before the log start offset, if one was {@linkplain PartitionLog#keepDigest kept}. */
+    default Optional<StartDigest> startDigest() {
+        return Optional.empty();
+    }
+
     /** A timestamp in ms and an offset. */
     record TimestampOffset(long timestampMs, long offset) {}
 

@@ -96,6 +96,13 @@ public interface PartitionLog {
     /** Moves the log start up (never down, never above the end); whole segments below it are deleted. */
     void advanceStart(long startOffset);
 
+    /**
+     * Stores the digest durably. The caller then moves the log start to its offset, unless it is there already; after a crash, recovery does.
+     *
+     * @throws IllegalArgumentException if the offset lies outside the log
+     */
+    default void keepDigest(StartDigest digest) {}
+
     /** As {@link #advanceStart}, and durably: somebody wants these records gone, whatever happens. */
     void deleteBelow(long offset);
 
@@ -113,6 +120,11 @@ public interface PartitionLog {
      * @return what went; asking again at the same time finds nothing
      */
     RetentionPlan retain(long nowMs, long bound);
+
+    /** The log start offset that {@link #retain} would lead to. */
+    default long retainedFrom(long nowMs, long bound) {
+        return view().startOffset();
+    }
 
     /**
      * What there is to compact, empty when {@code cleanup.policy} does not say so. Any thread.

@@ -51,6 +51,7 @@ final class SegmentedLog implements PartitionLog {
     private final RecoveryPoint recovery;
     private final LogCleaning cleaning;
     private final RemovalCheckpoint removals;
+    private final DigestCheckpoint digests;
     private final DiskSpace space;
     private volatile LogOptions options;
     private long startOffset;
@@ -86,6 +87,7 @@ final class SegmentedLog implements PartitionLog {
                 new RecoveryPoint(name, written, Math.min(recoveryPoint, state.endOffset()), state.startOffset());
         this.cleaning = new LogCleaning(this, chain, recovery, cleanedTo);
         this.removals = new RemovalCheckpoint(disk, directory, state.removedEnd(), cleanedTo, state.endOffset());
+        this.digests = new DigestCheckpoint(disk, directory, state.digest());
         this.startOffset = state.startOffset();
         this.endOffset = state.endOffset();
         this.epochs = state.epochs();
@@ -416,6 +418,7 @@ final class SegmentedLog implements PartitionLog {
             throw new IllegalArgumentException("log " + name + " cannot start at " + offset);
         }
         try {
+            digests.removeAbove(offset);
             recovery.lowerTo(0, offset); // half way there, the log may end anywhere
             snapshots.removeAbove(-1);
             cleaning.lowerTo(offset);
@@ -448,6 +451,23 @@ final class SegmentedLog implements PartitionLog {
             recovery.startToWrite(newStart);
             epochs = epochs.truncateFromStart(newStart);
             dropBelowStart();
+        }
+    }
+
+    @Override
+    public void keepDigest(StartDigest digest) {
+        requireOnline();
+        if (digest.startOffset() < startOffset || digest.startOffset() > endOffset) {
+            throw new IllegalArgumentException(
+                    digest + " lies outside log " + name + ", [" + startOffset + ", " + endOffset + "]");
+        }
+        try {
+            digests.store(digest);
+        } catch (IOException e) {
+            throw goOffline(Fence.DELETE, e);
+        }
+        if (digest.startOffset() == startOffset) {
+            publish();
         }
     }
 
@@ -487,11 +507,20 @@ final class SegmentedLog implements PartitionLog {
     }
 
     @Override
-    public RetentionPlan retain(long nowMs, long bound) {
-        requireOnline();
+    public long retainedFrom(long nowMs, long bound) {
+        return planRetention(nowMs, bound).startOffset();
+    }
+
+    private RetentionPlan planRetention(long nowMs, long bound) {
         LogOptions.Retention policy = options.retention();
         RetentionPlan.Limits limits = new RetentionPlan.Limits(policy.enabled(), policy.ms(), policy.bytes());
-        RetentionPlan plan = RetentionPlan.of(view.facts(), startOffset, Math.min(bound, endOffset), limits, nowMs);
+        return RetentionPlan.of(view.facts(), startOffset, Math.min(bound, endOffset), limits, nowMs);
+    }
+
+    @Override
+    public RetentionPlan retain(long nowMs, long bound) {
+        requireOnline();
+        RetentionPlan plan = planRetention(nowMs, bound);
         if (plan.segments() == 0) {
             return plan;
         }
@@ -529,6 +558,10 @@ final class SegmentedLog implements PartitionLog {
 
     RemovalCheckpoint removals() {
         return removals;
+    }
+
+    DigestCheckpoint digests() {
+        return digests;
     }
 
     /**
@@ -649,7 +682,15 @@ final class SegmentedLog implements PartitionLog {
     /** What this log is, told of copies of its segments. Writer only. */
     LogLoader.State with(SegmentList copies, long unbrokenFrom, ProducerSnapshots copied) {
         return new LogLoader.State(
-                copies, unbrokenFrom, startOffset, endOffset, epochs, producers, copied, removals.copied());
+                copies,
+                unbrokenFrom,
+                startOffset,
+                endOffset,
+                epochs,
+                producers,
+                copied,
+                removals.copied(),
+                digests.stored());
     }
 
     /** The log goes on in another directory, where all of it is on disk; the caller gives up the segments. Writer only. */
@@ -683,7 +724,8 @@ final class SegmentedLog implements PartitionLog {
                 epochs,
                 producers.maxProducerId(),
                 chain.sizeInBytes(),
-                removals.current());
+                removals.current(),
+                digests.at(startOffset));
     }
 
     private void requireOnline() {

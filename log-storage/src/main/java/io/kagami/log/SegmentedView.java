@@ -37,6 +37,7 @@ final class SegmentedView implements LogView {
     private final long maxProducerId;
     private final long sizeInBytes;
     private final Removals removals;
+    private final Optional<StartDigest> startDigest;
 
     SegmentedView(
             LogName name,
@@ -47,7 +48,8 @@ final class SegmentedView implements LogView {
             EpochHistory epochs,
             long maxProducerId,
             long sizeInBytes,
-            Removals removals) {
+            Removals removals,
+            Optional<StartDigest> startDigest) {
         this.name = name;
         this.segments = segments;
         this.lastSegmentBytes = segments.last().size();
@@ -59,6 +61,12 @@ final class SegmentedView implements LogView {
         this.maxProducerId = maxProducerId;
         this.sizeInBytes = sizeInBytes;
         this.removals = removals;
+        this.startDigest = startDigest;
+    }
+
+    @Override
+    public Optional<StartDigest> startDigest() {
+        return startDigest;
     }
 
     @Override

@@ -2,6 +2,8 @@ package io.kagami.mirror;
 
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.DestinationConfigs;
+import io.kagami.mirror.core.LeftOut;
+import io.kagami.mirror.core.StartOffsets;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -94,6 +96,11 @@ public record MirrorContext(
                 .map(local -> name.equals(local.mirror()) && local.desired() != Desired.STOPPED)
                 .orElseGet(() ->
                         config().discovery() != null && config().discovery().matches(topic));
+    }
+
+    /** The offsets that the topic's start position has left out. */
+    public LeftOut leftOut(MirrorPartition id) {
+        return StartOffsets.of(cluster.configs(id.topic())).leftOut(id.partition());
     }
 
     /** The topics of this mirror, including stopped ones. */

@@ -9,6 +9,7 @@ import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.log.LogView;
 import io.kagami.log.SalvageFile;
+import io.kagami.log.StartDigest;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.core.Receipt.AbortedTransaction;
@@ -174,6 +175,11 @@ final class LocalBroker implements LocalPartitions {
         } catch (IOException e) {
             throw new StorageFault("cannot read the local batch below offset " + below + ": " + e.getMessage(), e);
         }
+    }
+
+    @Override
+    public Optional<StartDigest> startDigest(MirrorPartition partition) {
+        return view(partition, (local, view) -> view.startDigest().orElse(null));
     }
 
     @Override

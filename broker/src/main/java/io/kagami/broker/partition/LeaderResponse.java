@@ -5,12 +5,12 @@ import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.Removals;
+import io.kagami.log.StartDigest;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
-import org.apache.kafka.common.message.FetchResponseData.SnapshotId;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -20,6 +20,7 @@ import org.apache.kafka.common.protocol.Errors;
  * @param outOfRange the leader's log does not contain the fetch offset, or cannot continue this log because of compaction
  * @param diverging null unless the logs diverge
  * @param removedEnd the end offset of the leader's {@link Removals} if it is above the fetch offset, else -1
+ * @param startDigest the value of the leader's {@link StartDigest}, or -1
  */
 public record LeaderResponse(
         int leaderEpoch,
@@ -29,7 +30,8 @@ public record LeaderResponse(
         ByteBuffer records,
         long highWatermark,
         long startOffset,
-        long removedEnd) {
+        long removedEnd,
+        int startDigest) {
     /** @param data without an error other than OFFSET_OUT_OF_RANGE */
     public static LeaderResponse of(int leaderEpoch, long fetchOffset, PartitionData data, ByteBuffer records) {
         EpochEnd diverging = data.divergingEpoch().epoch() < 0
@@ -44,14 +46,20 @@ public record LeaderResponse(
                 records,
                 data.highWatermark(),
                 data.logStartOffset(),
-                data.snapshotId().endOffset());
+                data.snapshotId().endOffset(),
+                data.snapshotId().epoch());
     }
 
     /** On the leader. Kafka uses this tagged field only for its metadata log, and followers of earlier versions ignore it. */
     public static void putRemovals(PartitionData data, long fetchOffset, Removals removals) {
         if (removals.endOffset() > fetchOffset) {
-            data.setSnapshotId(new SnapshotId().setEndOffset(removals.endOffset()));
+            data.snapshotId().setEndOffset(removals.endOffset());
         }
+    }
+
+    /** On the leader. It uses the other half of the field of {@link #putRemovals}. */
+    public static void putStartDigest(PartitionData data, LogView view) {
+        view.startDigest().ifPresent(digest -> data.snapshotId().setEpoch(digest.value()));
     }
 
     /** Whether the follower must truncate its log. Such a response's records are not read. */
@@ -68,7 +76,8 @@ public record LeaderResponse(
                 ByteBuffer.allocate(0),
                 highWatermark,
                 startOffset,
-                removedEnd);
+                removedEnd,
+                startDigest);
     }
 
     /** On the partition's loop. */
@@ -76,6 +85,7 @@ public record LeaderResponse(
         if (outOfRange) {
             log.restartAt(startOffset);
             role.replaced(log.view());
+            keepDigest(log);
         } else if (diverging != null) {
             truncate(log, role);
             role.replaced(log.view());
@@ -83,10 +93,18 @@ public record LeaderResponse(
             append(log, role);
             LogView view = log.view();
             role.replicated(view, highWatermark);
+            keepDigest(log);
             long start = Math.min(startOffset, view.endOffset());
             if (start > view.startOffset()) {
                 log.deleteBelow(start);
             }
+        }
+    }
+
+    private void keepDigest(PartitionLog log) {
+        LogView view = log.view();
+        if (startDigest >= 0 && view.startOffset() <= startOffset && startOffset <= view.endOffset()) {
+            log.keepDigest(new StartDigest(startOffset, startDigest));
         }
     }
 

@@ -479,6 +479,10 @@ final class LocalPartition implements Replica {
     public CompletionStage<Position> advanceStart(long startOffset) {
         return change(() -> {
             refuseUnlessLeader();
+            // The source has deleted these records too, but its next leader may still have them.
+            if (startOffset == log.view().endOffset()) {
+                keepDigest(startOffset);
+            }
             log.advanceStart(startOffset);
         });
     }
@@ -500,10 +504,25 @@ final class LocalPartition implements Replica {
                 throw new OffsetOutOfRangeException(
                         "offset " + before + " of " + this + ", which ends at " + highWatermark());
             }
+            keepDigest(before);
             log.deleteBelow(before);
             wakeAll();
             return log.view().startOffset();
         });
+    }
+
+    /** On the loop, as {@link #upkeep}. */
+    void retain(long nowMs, long bound) {
+        if (mode == Mode.MIRRORED) {
+            StartDigests.keep(log, log.retainedFrom(nowMs, bound));
+        }
+        log.retain(nowMs, bound);
+    }
+
+    private void keepDigest(long startOffset) {
+        if (mode == Mode.MIRRORED) {
+            StartDigests.keep(log, startOffset);
+        }
     }
 
     @Override

@@ -563,7 +563,7 @@ public final class PartitionTable implements Partitions {
         for (LocalPartition each : tables.byName.values()) {
             // A follower of a mirror partition only follows its leader's log start.
             if (each.tenure() != Partition.NOT_LEADER || each.mode() != Mode.MIRRORED) {
-                onOwner(each, log -> log.retain(nowMs, cleanBound(each, log)));
+                onOwner(each, log -> each.retain(nowMs, cleanBound(each, log)));
             }
         }
     }

@@ -8,7 +8,6 @@ import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
-import io.kagami.mirror.core.LeftOut;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.OffsetRules;
 import io.kagami.mirror.core.OffsetRules.Verdict;
@@ -16,7 +15,6 @@ import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.RetryPolicy;
-import io.kagami.mirror.core.StartOffsets;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.BatchProbe;
@@ -63,15 +61,7 @@ public final class Alignment {
     }
 
     /** One alignment. Responses are discarded once it is no longer current. */
-    private record Run(PartitionAlignment part, Trigger why, BooleanSupplier current, boolean truncated) {
-        Run(PartitionAlignment part, Trigger why, BooleanSupplier current) {
-            this(part, why, current, false);
-        }
-
-        Run afterTruncation() {
-            return new Run(part, why, current, true);
-        }
-
+    private record Run(PartitionAlignment part, Trigger why, BooleanSupplier current) {
         boolean mirroring() {
             return why != Trigger.STATE;
         }
@@ -181,7 +171,7 @@ public final class Alignment {
             recopy(run, attempt);
         } else if (awaitsStartOffset(part, local.get())) {
             // The comparison that follows finds a retention gap if the source has passed the start offset by now.
-            restart(run, leftOut(part).endOffset(), () -> attempt(run, 1));
+            restart(run, mirror.leftOut(part.id()).endOffset(), () -> attempt(run, 1));
         } else {
             compareLogs(run, local.get(), attempt);
         }
@@ -195,14 +185,10 @@ public final class Alignment {
         }
     }
 
-    private LeftOut leftOut(PartitionAlignment part) {
-        return StartOffsets.of(mirror.cluster().configs(part.id().topic()))
-                .leftOut(part.id().partition());
-    }
-
     /** A recopy also copies what the start position has left out, so even an empty log may have to move. */
     private boolean needsReset(PartitionAlignment part, Position at) {
-        return !at.isEmpty() || (at.endOffset() > 0 && !leftOut(part).isEmpty());
+        return !at.isEmpty()
+                || (at.endOffset() > 0 && !mirror.leftOut(part.id()).isEmpty());
     }
 
     /** Whether the log is still as it was created, in a topic that does not start at the earliest offset. */
@@ -211,7 +197,7 @@ public final class Alignment {
                 && Lifecycle.firstAlignment(part.owner().state())
                 && !permitted(part, Permit.RECOPY)
                 && !truncator.wasTruncated(part)
-                && !leftOut(part).isEmpty();
+                && !mirror.leftOut(part.id()).isEmpty();
     }
 
     /** Empties the log for {@code --recopy}, then aligns it as usual. */
@@ -310,25 +296,29 @@ public final class Alignment {
         });
     }
 
-    /**
-     * The source may have replaced records that retention has deleted here. Continuing at the log end would skip the new ones. Epochs do not show
-     * all such cases, so after a failed alignment no deleted record counts as equal.
-     */
+    /** The source may have replaced records that retention has deleted here. Continuing at the log end would skip the new ones. */
     private void compareEmpty(Run run, int attempt) {
-        PartitionState state = run.part().owner().state();
-        boolean unproven = Lifecycle.recoversFailedAlignment(state) && !run.truncated();
-        String how = unproven
-                ? "the last alignment failed, and the destination has deleted the records that could be compared"
-                : "the source has lost records that the destination has already deleted";
-        findDivergence(run, unproven ? 0 : Long.MAX_VALUE, attempt, (at, common) -> {
-            if (common.end() >= at.endOffset()) {
-                aligned(run, at);
-            } else if (run.mirroring() && follows(run.part())) {
-                run.part().owner().followUnclean();
+        PartitionAlignment part = run.part();
+        findDivergence(run, Long.MAX_VALUE, attempt, (at, common) -> {
+            long first =
+                    Math.max(common.sourceStart(), mirror.leftOut(part.id()).endOffset());
+            if (common.end() < at.endOffset() && run.mirroring() && follows(part)) {
+                part.owner().followUnclean();
+            } else if (common.end() < at.endOffset()) {
+                onDiverged(run, at, common, "the source has lost records that the destination has already deleted");
+            } else if (first < at.endOffset() && lacksDigest(part)) {
+                planner.copyAgain(part, run.current(), at, common.sourceStart(), () -> attempt(run, 1));
             } else {
-                onDiverged(run, at, common, how);
+                aligned(run, at);
             }
         });
+    }
+
+    /** Only a stop or an earlier release deletes records without a digest. Other alignments trust such a log, or each upgrade would copy it again. */
+    private boolean lacksDigest(PartitionAlignment part) {
+        PartitionState state = part.owner().state();
+        return (Lifecycle.firstAlignment(state) || Lifecycle.recoversFailedAlignment(state))
+                && mirror.local().startDigest(part.id()).isEmpty();
     }
 
     private void retry(Run run, String why, int attempt) {
@@ -400,7 +390,7 @@ public final class Alignment {
     private void onDiverged(Run run, Position at, Found.Point common, String how) {
         PartitionAlignment part = run.part();
         if (follows(part) || permitted(part, Permit.TRUNCATE_LOCAL)) {
-            planner.truncateTail(part, run.current(), at, common, false, () -> attempt(run.afterTruncation(), 1));
+            planner.truncateTail(part, run.current(), at, common, false, () -> attempt(run, 1));
         } else {
             refuse(run, at, common.end(), how);
         }
@@ -486,15 +476,14 @@ public final class Alignment {
             bound.ifPresent(stop -> part.fetch().onEarlierStop(stop.stoppedAtMs()));
             long limit = bound.map(LastPosition::endOffset).orElse(local.get().startOffset());
             findDivergence(run, limit, attempt, (at, found) -> {
-                long common = found.end();
-                if (bound.isPresent() && common < at.endOffset() && !permitted(part, Permit.TRUNCATE_LOCAL)) {
+                if (bound.isPresent() && found.end() < at.endOffset() && !permitted(part, Permit.TRUNCATE_LOCAL)) {
                     ExistingLogCheck.onlyMarks(mirror, part.id(), at, found, bound.get(), only -> {
                         if (run.current().getAsBoolean()) {
-                            judgeFirst(run, at, common, true, only);
+                            judgeFirst(run, at, found, true, only);
                         }
                     });
                 } else {
-                    judgeFirst(run, at, common, bound.isPresent(), false);
+                    judgeFirst(run, at, found, bound.isPresent(), false);
                 }
             });
         }
@@ -504,7 +493,7 @@ public final class Alignment {
     private void firstOfEmpty(Run run, long bound, int attempt) {
         findDivergence(run, bound, attempt, (at, common) -> {
             if (common.end() < at.endOffset()) {
-                planner.truncateToResume(run.part(), run.current(), at, common.end(), false, () -> attempt(run, 1));
+                planner.truncateToResume(run.part(), run.current(), at, common, false, () -> attempt(run, 1));
             } else {
                 compare(run, at, attempt);
             }
@@ -512,8 +501,9 @@ public final class Alignment {
     }
 
     /** @param onlyMarks whether only the control records of an earlier stop would be truncated */
-    private void judgeFirst(Run run, Position at, long common, boolean bounded, boolean onlyMarks) {
+    private void judgeFirst(Run run, Position at, Found.Point found, boolean bounded, boolean onlyMarks) {
         PartitionAlignment part = run.part();
+        long common = found.end();
         boolean gap = bounded && part.fetch().sourceStart() > at.endOffset();
         long from = gap ? at.startOffset() : Math.max(at.startOffset(), common);
         if (!bounded && !permitted(part, Permit.FROM_SCRATCH)) {
@@ -536,7 +526,7 @@ public final class Alignment {
         } else if (!bounded) {
             planner.all(part, run.current(), at, () -> attempt(run, 1));
         } else if (common < at.endOffset()) {
-            planner.truncateToResume(part, run.current(), at, common, onlyMarks, () -> attempt(run, 1));
+            planner.truncateToResume(part, run.current(), at, found, onlyMarks, () -> attempt(run, 1));
         } else {
             aligned(run, at);
         }

@@ -5,7 +5,6 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.CutSearch;
 import io.kagami.mirror.core.CutSearch.Step;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
-import io.kagami.mirror.core.StartOffsets;
 import io.kagami.mirror.core.TailSearch;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -18,8 +17,8 @@ import io.kagami.mirror.source.SourceCluster;
 import java.util.function.Consumer;
 
 /**
- * Finds the offset up to which a destination log equals the source's. Records that either side has deleted cannot be compared; they count as equal only if
- * a later record or the leader epochs prove it. It changes nothing. Used on the mirror's loop only.
+ * Finds the offset up to which a destination log equals the source's. Deleted records cannot be compared, so the offset of a divergence is known only if
+ * a record below it is equal. It changes nothing. Used on the mirror's loop only.
  */
 final class DivergenceFinder {
     private final MirrorContext mirror;
@@ -33,7 +32,7 @@ final class DivergenceFinder {
          * @param common the logs are equal below this offset, which can lie below the destination's log start
          * @param end the log end offset after truncating to {@code common}; lower if that lies inside a batch
          * @param sourceStart the source's log start offset
-         * @param unproven no record is known to be equal, so the logs may also differ in the records that the source has deleted
+         * @param unproven the logs diverge and no record is known to be equal, so they may also differ in the records that the source has deleted
          */
         record Point(long common, long end, long sourceStart, boolean unproven) implements Found {}
 
@@ -45,12 +44,14 @@ final class DivergenceFinder {
     }
 
     /**
+     * @param expected the logs diverge if they are not equal up to this offset
      * @param limit the upper end of the searched range
      * @param epochsCompared whether the source has confirmed by leader epochs that its log covers that range
      */
     private record Search(
             MirrorPartition id,
             CutSearch.Local local,
+            long expected,
             long sourceStart,
             long limit,
             boolean epochsCompared,
@@ -73,51 +74,62 @@ final class DivergenceFinder {
         Step first = at.isEmpty() && at.lastBatchEpoch() < 0 && bound >= at.endOffset()
                 ? new Step.Ask(source.leader(id.topic(), id.partition()).epoch(), at.endOffset())
                 : CutSearch.begin(local, bound);
-        step(id, local, first, then);
+        step(id, local, Math.min(bound, at.endOffset()), first, then);
     }
 
-    private void step(MirrorPartition id, CutSearch.Local local, Step step, Consumer<Found> then) {
+    private void step(MirrorPartition id, CutSearch.Local local, long expected, Step step, Consumer<Found> then) {
         int epoch = step instanceof Step.Ask request ? request.epoch() : -1;
         if (step instanceof Step.Lie lie) {
             then.accept(new Found.Refused(lie.text()));
             return;
         }
         lookups.request(new Request(
-                id.topic(), id.partition(), epoch, response -> onResponse(id, local, step, response, then)));
+                id.topic(), id.partition(), epoch, response -> onResponse(id, local, expected, step, response, then)));
     }
 
     private void onResponse(
-            MirrorPartition id, CutSearch.Local local, Step step, Response response, Consumer<Found> then) {
+            MirrorPartition id,
+            CutSearch.Local local,
+            long expected,
+            Step step,
+            Response response,
+            Consumer<Found> then) {
         if (response.refused()) {
             then.accept(new Found.Refused(response.text()));
         } else if (!response.ok()) {
             then.accept(new Found.Unavailable(response.text()));
         } else if (step instanceof Step.Ask request && response.epochEnd() == null) {
-            compare(new Search(id, local, response.sourceStart(), request.cut(), false, then));
+            compare(new Search(id, local, expected, response.sourceStart(), request.cut(), false, then));
         } else if (step instanceof Step.Ask request) {
             Step next = CutSearch.next(local, request, response.epochEnd());
             if (next instanceof Step.Cut cut) {
-                // An epoch that is still open has no fixed end: the source may have written since it lost records.
-                boolean open = request.epoch()
-                        == source.leader(id.topic(), id.partition()).epoch();
-                boolean unknown = open && cut.offset() < request.cut() && cut.offset() <= local.start();
-                compare(new Search(id, local, response.sourceStart(), unknown ? 0 : cut.offset(), true, then));
+                compare(new Search(id, local, expected, response.sourceStart(), cut.offset(), true, then));
             } else {
-                step(id, local, next, then);
+                step(id, local, expected, next, then);
             }
         } else {
-            compare(new Search(id, local, response.sourceStart(), ((Step.Cut) step).offset(), true, then));
+            compare(new Search(id, local, expected, response.sourceStart(), ((Step.Cut) step).offset(), true, then));
         }
     }
 
     /** Confirms the result of the epoch comparison by comparing batches. */
     private void compare(Search search) {
-        search(search, TailSearch.begin(search.local().start(), search.limit()));
+        long start = search.local().start();
+        if (search.limit() < start || search.limit() == 0) {
+            finish(search, search.limit(), false);
+        } else {
+            // At the log start, only the digest of the deleted record before it is left.
+            search(search, TailSearch.begin(Math.min(start, search.limit() - 1), search.limit()));
+        }
     }
 
     private void search(Search search, TailSearch.Step step) {
         if (step instanceof TailSearch.Step.Common same) {
-            finish(search, same.offset());
+            long equalBelow = same.offset();
+            finish(
+                    search,
+                    equalBelow,
+                    equalBelow == search.limit() || equalBelow > search.local().start());
             return;
         }
         TailSearch.Step.Compare requested = (TailSearch.Step.Compare) step;
@@ -126,6 +138,8 @@ final class DivergenceFinder {
                 search.then().accept(new Found.Unavailable(no.text()));
             } else if (outcome instanceof Outcome.Compared at) {
                 search(search, TailSearch.next(requested, at.base(), at.next(), at.verdict()));
+            } else if (outcome instanceof Outcome.None && requested.below() == search.limit()) {
+                finish(search, search.limit(), false);
             } else if (outcome instanceof Outcome.Beyond beyond && !search.epochsCompared()) {
                 onAbsent(search, requested, beyond);
             } else {
@@ -153,16 +167,14 @@ final class DivergenceFinder {
         }));
     }
 
-    private void finish(Search search, long equalBelow) {
+    /** @param compared whether the destination has a record or a digest below {@code equalBelow} that did not differ */
+    private void finish(Search search, long equalBelow, boolean compared) {
         CutSearch.Local local = search.local();
         long sourceStart = search.sourceStart();
-        boolean allDiffer = equalBelow < search.limit() && equalBelow <= Math.max(local.start(), sourceStart);
-        boolean unproven = allDiffer || (equalBelow == 0 && local.end() > 0);
+        boolean unproven = equalBelow < search.expected() && (!compared || equalBelow <= sourceStart);
         // The log never moves back into the offsets that its start position has left out.
-        long leftOut = StartOffsets.of(mirror.cluster().configs(search.id().topic()))
-                .leftOut(search.id().partition())
-                .endOffset();
-        long common = unproven
+        long leftOut = mirror.leftOut(search.id()).endOffset();
+        long common = unproven || equalBelow == 0
                 ? Math.min(Math.max(equalBelow, local.start()), Math.max(sourceStart, leftOut))
                 : Math.max(equalBelow, Math.min(local.start(), leftOut));
         if (common < local.start() || common >= local.end()) {

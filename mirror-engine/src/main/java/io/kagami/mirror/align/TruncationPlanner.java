@@ -9,7 +9,6 @@ import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.StartOffsets;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.SourceCluster;
@@ -61,26 +60,43 @@ final class TruncationPlanner {
         int epoch = source.leader(part.id().topic(), part.id().partition()).epoch();
         String why = "truncated to the last offset in common with the source, which was in leader epoch " + epoch;
         LogTruncator.Plan plan = tail(Kind.TRUNCATED, epoch, at, common.end(), why, all);
-        recordUnproven(part, current, common, plan.mark(), () -> run(part, current, plan, then));
+        runTail(part, current, plan, common, then);
+    }
+
+    private void runTail(
+            PartitionAlignment part,
+            BooleanSupplier current,
+            LogTruncator.Plan plan,
+            Found.Point common,
+            Runnable then) {
+        if (common.unproven()) {
+            String text = "the logs diverge at an unknown offset at or below the source's log start offset "
+                    + common.sourceStart();
+            runUnproven(part, current, plan, common.sourceStart(), text, then);
+        } else {
+            run(part, current, plan, then);
+        }
     }
 
     /** The source may have replaced records and deleted them before they were mirrored. Nothing tells how many. */
-    private void recordUnproven(
-            PartitionAlignment part, BooleanSupplier current, Found.Point common, long mark, Runnable then) {
-        long first = StartOffsets.of(mirror.cluster().configs(part.id().topic()))
-                .leftOut(part.id().partition())
-                .endOffset();
-        if (!common.unproven() || common.sourceStart() <= first) {
-            then.run();
+    private void runUnproven(
+            PartitionAlignment part,
+            BooleanSupplier current,
+            LogTruncator.Plan plan,
+            long sourceStart,
+            String text,
+            Runnable then) {
+        Runnable truncate = () -> run(part, current, plan, then);
+        long first = mirror.leftOut(part.id()).endOffset();
+        if (sourceStart <= first) {
+            truncate.run();
             return;
         }
-        String text = "the logs diverge at an unknown offset at or below the source's log start offset "
-                + common.sourceStart();
         String action = text + "; if the source replaced records in this range, the new ones were never mirrored";
         guard.check(
                 part,
                 current,
-                () -> recordGap(part, current, gapEntry(part, first, common.sourceStart(), mark, action), text, then),
+                () -> recordGap(part, current, gapEntry(part, first, sourceStart, plan.mark(), action), text, truncate),
                 why -> part.owner().failed(why));
     }
 
@@ -89,13 +105,31 @@ final class TruncationPlanner {
             PartitionAlignment part,
             BooleanSupplier current,
             Position at,
-            long truncateTo,
+            Found.Point common,
             boolean onlyControlRecords,
             Runnable then) {
         String why = onlyControlRecords
                 ? "removed the control records of a stop, to resume mirroring; no application record was removed"
                 : "truncated to the last offset in common with the source, to resume mirroring";
-        run(part, current, tail(Kind.FAILBACK_CUT, command(part), at, truncateTo, why, false), then);
+        LogTruncator.Plan plan = tail(Kind.FAILBACK_CUT, command(part), at, common.end(), why, false);
+        runTail(part, current, plan, common, then);
+    }
+
+    /** Moves an empty log back to the source's log start. Nothing shows that the offsets have other records now, so no group is rewound. */
+    void copyAgain(PartitionAlignment part, BooleanSupplier current, Position at, long sourceStart, Runnable then) {
+        String text = "the destination has deleted its last mirrored record, so the logs cannot be compared";
+        long from = Math.max(sourceStart, mirror.leftOut(part.id()).endOffset());
+        LogTruncator.Plan plan = new LogTruncator.Plan(
+                Kind.FAILBACK_CUT,
+                from,
+                from,
+                from,
+                at.endOffset() - 1,
+                upTo(command(part), at.endOffset()),
+                -1,
+                text + "; these offsets are copied again, and no record was removed",
+                false);
+        runUnproven(part, current, plan, sourceStart, text, then);
     }
 
     private static LogTruncator.Plan tail(Kind kind, long mark, Position at, long truncateTo, String why, boolean all) {

@@ -1,24 +1,86 @@
 package io.kagami.mirror.core;
 
+import io.kagami.log.StartDigest;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.core.TailSearch.Verdict;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.RecordBatches;
+import io.kagami.protocol.records.RecordHeader;
 import io.kagami.protocol.records.RecordView;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.zip.CRC32C;
 
 /** Whether a batch is the same in two logs, also when a cleaner has removed some of its records from one of them. */
 public final class SameRecords {
+    /** The digest of a record that is absent or unreadable. */
+    public static final int NO_DIGEST = 0;
+
     /** What is above it in a batch is no part of it: offset, length, and either the epoch or the checksum. */
     private static final int CONTENT_AT = 16;
 
     private static final int INFLATED_BYTES_MAX = 128 << 20;
 
     private SameRecords() {}
+
+    /**
+     * A digest of the record at the offset. It does not depend on the batch, which a cleaner may rewrite. The value is stored, so its
+     * computation must not change.
+     *
+     * @param batches whole batches
+     * @return positive, or {@link #NO_DIGEST}
+     */
+    public static int digest(ByteBuffer batches, long offset) {
+        int[] digest = {NO_DIGEST};
+        try {
+            for (BatchView batch : RecordBatches.of(batches)) {
+                if (batch.lastOffset() >= offset) {
+                    batch.forEach(INFLATED_BYTES_MAX, record -> {
+                        if (record.offset() == offset) {
+                            digest[0] = digest(record, batch.control());
+                        }
+                    });
+                    break;
+                }
+            }
+        } catch (MalformedRecords unreadable) {
+            return NO_DIGEST;
+        }
+        return digest[0];
+    }
+
+    private static int digest(RecordView record, boolean control) {
+        CRC32C crc = new CRC32C();
+        crc.update(control ? 1 : 0);
+        crc.update(ByteBuffer.allocate(Long.BYTES).putLong(0, record.timestamp()));
+        update(crc, record.key());
+        update(crc, record.value());
+        for (RecordHeader header : record.headers()) {
+            update(crc, StandardCharsets.UTF_8.encode(header.key()));
+            update(crc, header.value());
+        }
+        return 1 + (int) (crc.getValue() % Integer.MAX_VALUE);
+    }
+
+    private static void update(CRC32C crc, ByteBuffer field) {
+        crc.update(ByteBuffer.allocate(Integer.BYTES).putInt(0, field == null ? -1 : field.remaining()));
+        if (field != null) {
+            crc.update(field.duplicate());
+        }
+    }
+
+    /** Compares a deleted record with the source's batches at its offset. */
+    public static Verdict judge(StartDigest ours, ByteBuffer theirs) {
+        int there = digest(theirs, ours.startOffset() - 1);
+        if (ours.value() == NO_DIGEST || there == NO_DIGEST) {
+            return Verdict.UNKNOWN;
+        }
+        return ours.value() == there ? Verdict.SAME : Verdict.OTHER;
+    }
 
     /**
      * @param ours one batch of the local log

@@ -10,7 +10,9 @@ import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.FetchSession.Slot;
 import io.kagami.mirror.core.HoleCheck;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.SameRecords;
 import io.kagami.mirror.core.SourceMark;
+import io.kagami.mirror.core.TailSearch;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.BatchProbe;
@@ -187,7 +189,12 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             // The size limit truncated the first batch. It arrives whole when it leads a response.
             from.move(part, requested);
         } else if (verdict instanceof BatchRules.Verdict.Append append) {
-            append(from, part, requested, at, batches, walk, append, buffer);
+            if (append.restartAt() >= 0
+                    && replacesDeletedRecord(part, batches.slice(batches.position(), append.bytes()))) {
+                part.owner().failed(Failure.realign(TailCheck.REWRITTEN));
+            } else {
+                append(from, part, requested, at, batches, walk, append, buffer);
+            }
         } else if (verdict instanceof BatchRules.Verdict.Fence) {
             part.onBatchEpoch(walk.maxEpoch());
             part.owner().epochTooLow();
@@ -204,6 +211,15 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         } else {
             throw new AssertionError(verdict);
         }
+    }
+
+    /** The tail check for batches that begin below the end of an empty log, and so contain the offset to compare. */
+    private boolean replacesDeletedRecord(PartitionFetch part, ByteBuffer batches) {
+        return mirror.local()
+                .startDigest(part.id())
+                .filter(digest -> part.sourceStart() < digest.startOffset())
+                .filter(digest -> SameRecords.judge(digest, batches) == TailSearch.Verdict.OTHER)
+                .isPresent();
     }
 
     private void append(

@@ -15,6 +15,8 @@ import java.util.concurrent.CompletableFuture;
  * records in a crash and has since written as many. Used on the mirror's loop only.
  */
 final class TailCheck {
+    static final String REWRITTEN = "the last destination records differ from the source's at the same offsets";
+
     private final BatchProbe probe;
     /** The callers that wait for each unfinished proof. A future runs its dependents in no defined order, and appends must keep theirs. */
     private final IdentityHashMap<CompletableFuture<Void>, List<CompletableFuture<Void>>> waiting =
@@ -85,7 +87,7 @@ final class TailCheck {
         CompletableFuture<Void> check = new CompletableFuture<>();
         part.tail().connection = connection;
         part.tail().result = check;
-        if (at.startOffset() == at.endOffset() || part.sourceStart() >= at.endOffset()) {
+        if (!probe.canCompare(part.id(), at, part.sourceStart())) {
             check.complete(null);
             return check;
         }
@@ -96,8 +98,7 @@ final class TailCheck {
                 drop(part, check, "the destination log changed during the check");
             } else if (outcome instanceof Outcome.Compared compared && compared.verdict() == Verdict.OTHER) {
                 part.tail().connection = null;
-                check.completeExceptionally(new NotPassed(
-                        true, "the last destination records differ from the source's at the same offsets"));
+                check.completeExceptionally(new NotPassed(true, REWRITTEN));
             } else {
                 check.complete(null);
             }

@@ -50,7 +50,7 @@ final class TailComparison {
             PartitionFetch part = rest.remove();
             Optional<Position> local = mirror.local()
                     .position(part.id())
-                    .filter(at -> Math.max(at.startOffset(), part.sourceStart()) < at.endOffset());
+                    .filter(at -> probe.canCompare(part.id(), at, part.sourceStart()));
             if (local.isPresent() && !isVouchedFor(part)) {
                 inFlight++;
                 probe.compare(part.id(), local.get().endOffset(), outcome -> mirror.executor()

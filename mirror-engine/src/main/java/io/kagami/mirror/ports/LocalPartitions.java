@@ -1,5 +1,6 @@
 package io.kagami.mirror.ports;
 
+import io.kagami.log.StartDigest;
 import io.kagami.mirror.core.Receipt.AbortedTransaction;
 import io.kagami.mirror.core.Salvaged;
 import java.nio.ByteBuffer;
@@ -82,6 +83,11 @@ public interface LocalPartitions {
 
     /** A copy of the last batch that lies wholly below the offset, as it is on disk; empty when there is none. */
     CompletionStage<Optional<ByteBuffer>> lastBatch(MirrorPartition partition, long below);
+
+    /** The digest of the record before the log start offset, if that record was deleted while the partition was mirrored. */
+    default Optional<StartDigest> startDigest(MirrorPartition partition) {
+        return Optional.empty();
+    }
 
     /** Empties the log and starts it at the offset. */
     CompletionStage<Position> restartAt(MirrorPartition partition, long offset);

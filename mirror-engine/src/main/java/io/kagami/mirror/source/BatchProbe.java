@@ -1,5 +1,6 @@
 package io.kagami.mirror.source;
 
+import io.kagami.log.StartDigest;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
@@ -7,12 +8,14 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.SameRecords;
 import io.kagami.mirror.core.TailSearch.Verdict;
+import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.records.RecordSlices;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -21,6 +24,8 @@ public final class BatchProbe {
     private static final int AT_ONCE = 64;
     /** A hole must be seen twice: a base offset corrupted in transit looks the same, and no checksum covers it. */
     private static final int ATTEMPTS_MAX = 2;
+    /** The assumed size of a batch of which only a digest is left. */
+    private static final int DELETED_BATCH_BYTES = 256 << 10;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -39,11 +44,30 @@ public final class BatchProbe {
          */
         record Beyond(long base, long next, boolean outOfRange) implements Outcome {}
 
-        /** No batch lies below the offset. */
+        /** No batch or digest lies below the offset. */
         record None() implements Outcome {}
 
         /** A retriable failure: refresh the metadata and compare again. */
         record Unavailable(String text) implements Outcome {}
+    }
+
+    /** The destination's offsets [base, next), and their comparison with the source's batches. */
+    private record Copy(long base, long next, int bytes, Function<ByteBuffer, Verdict> judge) {
+        static Copy of(ByteBuffer batch) {
+            return new Copy(
+                    BatchHeader.baseOffset(batch, batch.position()),
+                    BatchHeader.lastOffset(batch, batch.position()) + 1,
+                    batch.remaining(),
+                    theirs -> SameRecords.judge(batch, theirs));
+        }
+
+        static Copy of(StartDigest digest) {
+            return new Copy(
+                    digest.startOffset() - 1,
+                    digest.startOffset(),
+                    DELETED_BATCH_BYTES,
+                    theirs -> SameRecords.judge(digest, theirs));
+        }
     }
 
     public BatchProbe(MirrorContext mirror, SourceCluster source) {
@@ -51,7 +75,16 @@ public final class BatchProbe {
         this.source = source;
     }
 
-    /** Compares the last batch that ends at or below the offset. {@code then} runs once, in a later task. */
+    /** Whether the source still has the log's last offset, and the destination has that record or its digest. */
+    public boolean canCompare(MirrorPartition id, Position at, long sourceStart) {
+        return sourceStart < at.endOffset()
+                && (!at.isEmpty() || mirror.local().startDigest(id).isPresent());
+    }
+
+    /**
+     * Compares the last batch that ends at or below the offset. At the log start offset, it compares the digest of the deleted record before it.
+     * {@code then} runs once, in a later task.
+     */
     public void compare(MirrorPartition id, long below, Consumer<Outcome> then) {
         waiting.add(() -> read(id, below, outcome -> {
             running--;
@@ -71,15 +104,21 @@ public final class BatchProbe {
     private void read(MirrorPartition id, long below, Consumer<Outcome> then) {
         mirror.onLoop(
                 mirror.local().lastBatch(id, below),
-                found -> found.ifPresentOrElse(
-                        destination -> request(id, destination, 1, then), () -> then.accept(new Outcome.None())),
+                found -> found.map(Copy::of)
+                        .or(() -> mirror.local()
+                                .startDigest(id)
+                                .filter(digest -> digest.startOffset() == below)
+                                .map(Copy::of))
+                        .ifPresentOrElse(
+                                destination -> request(id, destination, 1, then),
+                                () -> then.accept(new Outcome.None())),
                 failure -> then.accept(
                         new Outcome.Unavailable("the destination log cannot be read: " + Texts.reason(failure))));
     }
 
-    private void request(MirrorPartition id, ByteBuffer destination, int attempt, Consumer<Outcome> then) {
-        long base = BatchHeader.baseOffset(destination, destination.position());
-        long next = BatchHeader.lastOffset(destination, destination.position()) + 1;
+    private void request(MirrorPartition id, Copy destination, int attempt, Consumer<Outcome> then) {
+        long base = destination.base();
+        long next = destination.next();
         Consumer<String> failed = reason -> then.accept(new Outcome.Unavailable(reason));
         Consumer<PartitionData> beyond = data -> then.accept(new Outcome.Beyond(base, next, isOutOfRange(data)));
         Consumer<PartitionData> compare = data -> {
@@ -91,12 +130,12 @@ public final class BatchProbe {
                 then.accept(new Outcome.Compared(base, next, Verdict.UNKNOWN));
             } else if (!batches.hasRemaining()) {
                 // A log that ends at this offset looks like a lagging high watermark. The next offset tells them apart.
-                source.probes().read(id, next, destination.remaining(), beyond, failed);
+                source.probes().read(id, next, destination.bytes(), beyond, failed);
             } else if (walk.batches() == 0) {
                 failed.accept("invalid data from the source: "
                         + (walk.fault() == null ? "an incomplete batch" : walk.fault()));
             } else {
-                Verdict verdict = SameRecords.judge(destination, batches.slice(batches.position(), walk.validBytes()));
+                Verdict verdict = destination.judge().apply(batches.slice(batches.position(), walk.validBytes()));
                 if (verdict == Verdict.UNKNOWN && attempt < ATTEMPTS_MAX) {
                     request(id, destination, attempt + 1, then);
                 } else {
@@ -104,7 +143,7 @@ public final class BatchProbe {
                 }
             }
         };
-        source.probes().read(id, next - 1, destination.remaining(), compare, failed);
+        source.probes().read(id, next - 1, destination.bytes(), compare, failed);
     }
 
     private static boolean isOutOfRange(PartitionData data) {

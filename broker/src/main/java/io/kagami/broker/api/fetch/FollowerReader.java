@@ -116,6 +116,7 @@ final class FollowerReader {
             LeaderResponse.putRemovals(data, offset, view.removals());
             slice = slice(replica, view, offset, bytesMax, atLeastOne);
         }
+        LeaderResponse.putStartDigest(data, view);
         data.setHighWatermark(replica.watermarks(view).high());
         slice.ifPresent(bytes -> data.setRecords(
                 new SliceRecords(bytes.channel(), bytes.position(), bytes.sizeInBytes(), bytes::close)));

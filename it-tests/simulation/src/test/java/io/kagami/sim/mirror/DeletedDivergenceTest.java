@@ -24,8 +24,7 @@ class DeletedDivergenceTest extends PartitionScenarios {
             ok(world.operator.pause("t0"));
             electAt(4);
             ok(world.operator.resume("t0"));
-            world.await("the truncation", () -> copy().end() < 6);
-            assertCopiedFrom(4);
+            assertCopiedAgainFromTheSourceStart();
         });
     }
 
@@ -37,8 +36,7 @@ class DeletedDivergenceTest extends PartitionScenarios {
             awaitPermanentFailure();
             append(5);
             ok(world.operator.recover("t0", Permit.TRUNCATE_LOCAL));
-            assertCopiedFrom(4);
-            assertThat(world.ledger()).extracting(LedgerEntry::firstOffset).containsExactly(4L);
+            assertCopiedAgainFromTheSourceStart();
         });
     }
 
@@ -77,7 +75,7 @@ class DeletedDivergenceTest extends PartitionScenarios {
             append(1);
             world.await("the batch", () -> copy().end() == 7);
             electAt(4);
-            assertCopiedFrom(4);
+            assertCopiedAgainFromTheSourceStart();
         });
     }
 
@@ -89,7 +87,10 @@ class DeletedDivergenceTest extends PartitionScenarios {
             world.applications.produce("t0", 0);
             world.await("the deletion", () -> copy().start() == 8);
             ok(world.operator.start("t0"));
-            assertCopiedFrom(6);
+            append(5);
+            awaitTheNewRecords();
+            assertThat(copy().start()).isEqualTo(6);
+            assertLedger(tuple(Kind.FAILBACK_CUT, 6L, 7L));
         });
     }
 
@@ -103,8 +104,8 @@ class DeletedDivergenceTest extends PartitionScenarios {
             append(5);
             world.restartAll();
             ok(world.operator.resume("t0"));
-            world.await("the new records", () -> copy().end() == source.end);
-            assertLedger(tuple(Kind.TRUNCATED, 4L, 5L));
+            awaitTheNewRecords();
+            assertLedger(tuple(Kind.TRUNCATED, 0L, 5L));
         });
     }
 
@@ -119,7 +120,7 @@ class DeletedDivergenceTest extends PartitionScenarios {
             append(5);
             source.trim(7);
             ok(world.operator.start("t0"));
-            world.await("the new records", () -> copy().end() == source.end);
+            awaitTheNewRecords();
             assertLedger(tuple(Kind.FAILBACK_CUT, 6L, 7L), tuple(Kind.RETENTION_GAP, 6L, 6L));
         });
     }
@@ -133,7 +134,7 @@ class DeletedDivergenceTest extends PartitionScenarios {
             world.await("the batch", () -> copy().end() == 7);
             rewriteFrom(4);
             source.trim(6);
-            world.await("the new records", () -> copy().end() == source.end);
+            awaitTheNewRecords();
             assertLedger(tuple(Kind.RETENTION_GAP, 0L, 5L), tuple(Kind.TRUNCATED, 6L, 6L));
         });
     }
@@ -173,6 +174,107 @@ class DeletedDivergenceTest extends PartitionScenarios {
     }
 
     @Test
+    void aRewriteOfDeletedRecordsIsFoundOnTheNextConnection() {
+        simulate(() -> {
+            mirrorUntilExpired();
+            world.allowTruncation("t0");
+            rewriteFrom(4);
+            assertCopiedAgainFromTheSourceStart();
+        });
+    }
+
+    @Test
+    void aRewriteOfTheSameLengthIsFoundAfterAPowerLoss() {
+        simulate(() -> {
+            mirrorUntilExpired();
+            ok(world.operator.pause("t0"));
+            source.crash(2);
+            append(2);
+            world.crash(true);
+            world.operator.resume("t0");
+            awaitPermanentFailure();
+            assertThat(world.ledger()).isEmpty();
+            ok(world.operator.recover("t0", Permit.TRUNCATE_LOCAL));
+            assertCopiedAgainFromTheSourceStart();
+        });
+    }
+
+    @Test
+    void aRewrittenBatchMaySpanTheEndOfAnEmptyLog() {
+        simulate(() -> {
+            mirrorUntilExpired();
+            world.allowTruncation("t0");
+            ok(world.operator.pause("t0"));
+            source.crash(3);
+            append(2);
+            source.appendBatch(3, 20);
+            world.operator.resume("t0");
+            assertCopiedAgainFromTheSourceStart();
+        });
+    }
+
+    @Test
+    void aFollowerFindsARewriteOfRecordsThatItsLeaderDeleted() {
+        simulate(1, 3, () -> {
+            mirrorUntilExpired();
+            world.allowTruncation("t0");
+            ok(world.operator.pause("t0"));
+            rewriteFrom(4);
+            failOverToAnEmptyLog();
+            world.operator.resume("t0");
+            assertCopiedAgainFromTheSourceStart();
+        });
+    }
+
+    @Test
+    void aRewriteBeforeAnElectionIsCopied() {
+        simulate(() -> {
+            mirrorUntilExpired();
+            world.allowTruncation("t0");
+            ok(world.operator.pause("t0"));
+            source.crash(4);
+            append(2);
+            world.source.elect(source);
+            append(4);
+            source.trim(3);
+            ok(world.operator.resume("t0"));
+            awaitTheNewRecords();
+            assertLedger(tuple(Kind.RETENTION_GAP, 0L, 2L), tuple(Kind.TRUNCATED, 3L, 5L));
+        });
+    }
+
+    @Test
+    void aRewriteDuringAStopIsCopied() {
+        simulate(() -> {
+            mirrorSixBatches();
+            ok(world.operator.stop("t0"));
+            rewriteFrom(4);
+            world.await("the deletion", () -> copy().start() == 7);
+            source.trim(5);
+            ok(world.operator.start("t0"));
+            awaitTheNewRecords();
+            assertLedger(
+                    tuple(Kind.FAILBACK_CUT, 6L, 6L),
+                    tuple(Kind.RETENTION_GAP, 0L, 4L),
+                    tuple(Kind.FAILBACK_CUT, 5L, 5L));
+        });
+    }
+
+    @Test
+    void anEmptyLogThatEqualsTheSourceIsNotCopiedAgain() {
+        simulate(1, 3, () -> {
+            mirrorUntilExpired();
+            failOverToAnEmptyLog();
+            ok(world.operator.stop("t0"));
+            ok(world.operator.start("t0"));
+            append(2);
+            awaitTheNewRecords();
+            assertThat(copy().start()).isGreaterThanOrEqualTo(6);
+            assertLedger(tuple(Kind.FAILBACK_CUT, 6L, 6L));
+        });
+    }
+
+    @Test
     void aRecoverWaitsOnlyForTheIsr() {
         simulate(1, 3, () -> {
             mirror(6);
@@ -188,9 +290,9 @@ class DeletedDivergenceTest extends PartitionScenarios {
     }
 
     @Override
-    void simulate(Runnable scenario) {
+    void simulate(int seeds, int nodes, Runnable scenario) {
         settings.put("log.retention.check.interval.ms", "1000");
-        super.simulate(scenario);
+        super.simulate(seeds, nodes, scenario);
     }
 
     private void assertLedger(Tuple... entries) {
@@ -202,6 +304,12 @@ class DeletedDivergenceTest extends PartitionScenarios {
     private void mirrorUntilExpired() {
         mirrorSixBatches();
         awaitExpiry();
+    }
+
+    private void failOverToAnEmptyLog() {
+        world.run(2_000);
+        world.failOver("t0", 0);
+        assertThat(copy().start()).isEqualTo(6);
     }
 
     private void awaitExpiry() {
@@ -233,15 +341,14 @@ class DeletedDivergenceTest extends PartitionScenarios {
         world.source.elect(source);
     }
 
-    private void assertCopiedFrom(long offset) {
-        append(5);
+    private void awaitTheNewRecords() {
         world.await("the new records", () -> copy().end() == source.end);
-        assertThat(copy().start()).isEqualTo(offset);
     }
 
     /** Retention may delete the old records again at once. */
     private void assertCopiedAgainFromTheSourceStart() {
-        world.await("the new records", () -> copy().end() == source.end);
+        world.await("the truncation", () -> !world.ledger().isEmpty());
+        awaitTheNewRecords();
         assertThat(world.ledger()).extracting(LedgerEntry::firstOffset).containsExactly(source.start);
     }
 }

@@ -61,7 +61,7 @@ final class PartitionAudit {
     private long ledAtMs = -1;
     private PartitionState lastState;
     private long highestVisible;
-    private long highestStart;
+
     private boolean permitted;
     private boolean readOnly;
     /** The check of a release waits while a state log is offline. */
@@ -225,7 +225,7 @@ final class PartitionAudit {
             require(
                     at.removed()
                             || deleted
-                            || isReplacedWithoutTrace(at, added)
+                            || isReplacedWithoutTrace(at)
                             || auditor.stores().inLedger(topic.id(), number, Math.max(from, at.base()), at.next() - 1),
                     Invariant.NO_SILENT_GAP,
                     () -> "continues with " + added + " and lacks " + skipped);
@@ -236,8 +236,8 @@ final class PartitionAudit {
                 () -> "has " + previous + " and gets " + added + " of another history");
     }
 
-    /** The documented limits: the source replaced mirrored batches, and one side has deleted everything that could have been compared. */
-    private boolean isReplacedWithoutTrace(Batch skipped, Batch added) {
+    /** The documented limit: the source replaced mirrored batches, and has deleted everything that could have been compared. */
+    private boolean isReplacedWithoutTrace(Batch skipped) {
         long sourceStart = source.origins(topic.name(), topic.sourceTopicId(), number).stream()
                 .mapToLong(log -> log.start)
                 .max()
@@ -245,15 +245,7 @@ final class PartitionAudit {
         List<Batch> replaced = copied.tailMap(skipped.base(), false).values().stream()
                 .filter(batch -> !descendsFrom(batch, skipped))
                 .toList();
-        long epochEnd = added.epoch() == skipped.epoch() ? Long.MAX_VALUE : added.base();
-        List<Batch> rewritten = replaced.stream()
-                .filter(batch -> batch.epoch() == skipped.epoch() && batch.base() < epochEnd)
-                .toList();
-        return allEndBy(replaced, sourceStart) || allEndBy(rewritten, highestStart);
-    }
-
-    private static boolean allEndBy(List<Batch> batches, long offset) {
-        return !batches.isEmpty() && batches.stream().allMatch(batch -> batch.next() <= offset);
+        return !replaced.isEmpty() && replaced.stream().allMatch(batch -> batch.next() <= sourceStart);
     }
 
     private static boolean descendsFrom(Batch batch, Batch ancestor) {
@@ -318,7 +310,7 @@ final class PartitionAudit {
             leaderTruncations = log.truncations();
         }
         leaderStart = log.start();
-        highestStart = Math.max(highestStart, leaderStart);
+
         long highWatermark = now.replica().highWatermark();
         highestVisible = Math.max(highestVisible, highWatermark);
         for (Stored batch :

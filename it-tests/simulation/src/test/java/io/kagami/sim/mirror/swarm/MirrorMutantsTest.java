@@ -61,7 +61,7 @@ class MirrorMutantsTest {
                     never(
                             "mirror/fetch/FetchResponseHandler",
                             "part.isWriting() && !part.tail().startedOn(from.connection())"),
-                    edit("mirror/fetch/TailCheck", "at.startOffset() == at.endOffset()", "at.startOffset() >= 0"),
+                    edit("mirror/fetch/TailCheck", "!probe.canCompare(part.id(), at, part.sourceStart())", "true"),
                     never("broker/partition/LocalPartition", "log.view().endOffset() != expectedEndOffset"),
                     never("log/SegmentedLog", "base < next")),
             mutant(

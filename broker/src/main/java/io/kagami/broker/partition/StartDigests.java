@@ -1,0 +1,54 @@
+package io.kagami.broker.partition;
+
+import io.kagami.log.LogSlice;
+import io.kagami.log.LogView;
+import io.kagami.log.PartitionLog;
+import io.kagami.log.StartDigest;
+import io.kagami.log.StorageFault;
+import io.kagami.log.core.BatchWalker;
+import io.kagami.mirror.core.SameRecords;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps a digest of the last record that the leader of a mirror partition deletes, because the source may still replace that record. */
+final class StartDigests {
+    private static final Logger LOG = LoggerFactory.getLogger(StartDigests.class);
+
+    private StartDigests() {}
+
+    /** On the partition's loop, before the log start moves to the offset. */
+    static void keep(PartitionLog log, long startOffset) {
+        if (startOffset > log.view().startOffset()) {
+            log.keepDigest(new StartDigest(startOffset, digest(log, startOffset - 1)));
+        }
+    }
+
+    /** A damaged segment must stay deletable, so a failed read does not fail the deletion. */
+    private static int digest(PartitionLog log, long offset) {
+        LogView view = log.view();
+        try {
+            Optional<LogSlice> batch = view.read(offset, Long.MAX_VALUE, 1, true);
+            if (batch.isEmpty()) {
+                return SameRecords.NO_DIGEST;
+            }
+            try (LogSlice slice = batch.get()) {
+                ByteBuffer bytes = slice.read();
+                if (BatchWalker.walk(bytes, true).batches() == 0) {
+                    throw new IOException("the batch is corrupt");
+                }
+                return SameRecords.digest(bytes, offset);
+            }
+        } catch (IOException | StorageFault e) {
+            LOG.atWarn()
+                    .addKeyValue("log", log.name())
+                    .addKeyValue("offset", offset)
+                    .setCause(e)
+                    .log(
+                            "A record is unreadable before its deletion, so the mirror cannot compare it with the source's");
+            return SameRecords.NO_DIGEST;
+        }
+    }
+}
