@@ -228,10 +228,23 @@ public final class Alignment {
         int leaderEpoch =
                 source.leader(part.id().topic(), part.id().partition()).epoch();
         source.offsets().request(new Request(part.id().topic(), part.id().partition(), lastEpoch, response -> {
-            if (run.current().getAsBoolean()) {
-                onResponse(run, lastEpoch, leaderEpoch, response, attempt);
+            if (!run.current().getAsBoolean()) {
+                return;
+            }
+            Runnable judge = () -> onResponse(run, lastEpoch, leaderEpoch, response, attempt);
+            if (response.ok() && lostEvidence(part, at, response.sourceStart())) {
+                planner.recordUncompared(part, run.current(), at, judge);
+            } else {
+                judge.run();
             }
         }));
+    }
+
+    /** Whether the source has deleted all records in which the failed alignment may have found a divergence. */
+    private boolean lostEvidence(PartitionAlignment part, Position at, long sourceStart) {
+        return Lifecycle.recoversFailedAlignment(part.owner().state())
+                && sourceStart >= at.endOffset()
+                && (!at.isEmpty() || mirror.local().startDigest(part.id()).isPresent());
     }
 
     private void onResponse(Run run, int lastEpoch, int leaderEpoch, Response response, int attempt) {

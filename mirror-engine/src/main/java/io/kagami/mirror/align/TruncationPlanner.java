@@ -72,31 +72,32 @@ final class TruncationPlanner {
         if (common.unproven()) {
             String text = "the logs diverge at an unknown offset at or below the source's log start offset "
                     + common.sourceStart();
-            runUnproven(part, current, plan, common.sourceStart(), text, then);
+            recordUnproven(
+                    part, current, common.sourceStart(), plan.mark(), text, () -> run(part, current, plan, then));
         } else {
             run(part, current, plan, then);
         }
     }
 
-    /** The source may have replaced records and deleted them before they were mirrored. Nothing tells how many. */
-    private void runUnproven(
-            PartitionAlignment part,
-            BooleanSupplier current,
-            LogTruncator.Plan plan,
-            long sourceStart,
-            String text,
-            Runnable then) {
-        Runnable truncate = () -> run(part, current, plan, then);
+    /** Records that a log can no longer be compared after its alignment has failed. */
+    void recordUncompared(PartitionAlignment part, BooleanSupplier current, Position at, Runnable then) {
+        String text = "an alignment had failed, and the source has since deleted the records that could be compared";
+        recordUnproven(part, current, at.endOffset(), at.endOffset(), text, then);
+    }
+
+    /** The source may have replaced records below the offset and deleted them before they were mirrored. Nothing tells how many. */
+    private void recordUnproven(
+            PartitionAlignment part, BooleanSupplier current, long below, long mark, String text, Runnable then) {
         long first = mirror.leftOut(part.id()).endOffset();
-        if (sourceStart <= first) {
-            truncate.run();
+        if (below <= first) {
+            then.run();
             return;
         }
         String action = text + "; if the source replaced records in this range, the new ones were never mirrored";
         guard.check(
                 part,
                 current,
-                () -> recordGap(part, current, gapEntry(part, first, sourceStart, plan.mark(), action), text, truncate),
+                () -> recordGap(part, current, gapEntry(part, first, below, mark, action), text, then),
                 why -> part.owner().failed(why));
     }
 
@@ -129,7 +130,7 @@ final class TruncationPlanner {
                 -1,
                 text + "; these offsets are copied again, and no record was removed",
                 false);
-        runUnproven(part, current, plan, sourceStart, text, then);
+        recordUnproven(part, current, sourceStart, plan.mark(), text, () -> run(part, current, plan, then));
     }
 
     private static LogTruncator.Plan tail(Kind kind, long mark, Position at, long truncateTo, String why, boolean all) {

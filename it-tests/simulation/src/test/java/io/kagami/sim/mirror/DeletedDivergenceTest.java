@@ -261,6 +261,20 @@ class DeletedDivergenceTest extends PartitionScenarios {
     }
 
     @Test
+    void aRefusedDivergenceThatTheSourceHasDeletedIsInTheLedger() {
+        simulate(() -> {
+            mirrorSixBatches();
+            rewriteFrom(4);
+            awaitPermanentFailure();
+            awaitExpiry();
+            source.trim(7);
+            ok(world.operator.recover("t0"));
+            awaitTheNewRecords();
+            assertLedger(tuple(Kind.RETENTION_GAP, 0L, 5L), tuple(Kind.RETENTION_GAP, 6L, 6L));
+        });
+    }
+
+    @Test
     void anEmptyLogThatEqualsTheSourceIsNotCopiedAgain() {
         simulate(1, 3, () -> {
             mirrorUntilExpired();
