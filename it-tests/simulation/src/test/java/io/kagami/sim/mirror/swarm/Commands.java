@@ -33,7 +33,7 @@ final class Commands {
     private final SourceEvents source;
     private final Consumer<Outcome> outcomes;
     private final Random random;
-    /** Topics with a stop that has no response, whose result a drain might repeat. */
+    /** Topics with a stop whose outcome is unknown. It can still take effect, and a drain then repeats its result. */
     private final List<String> stopping = new ArrayList<>();
 
     private int pending;
@@ -105,12 +105,18 @@ final class Commands {
         int kind = random.nextInt(10);
         stopping.add(name);
         inBackground(() -> {
-            noted(
-                    kind < 6
-                            ? operator.stop(name, Permit.FORCE)
-                            : kind < 9 ? operator.stop(name) : operator.drain(name, DRAIN_MS));
-            stopping.remove(name);
+            MirrorResponse response = kind < 6
+                    ? operator.stop(name, Permit.FORCE)
+                    : kind < 9 ? operator.stop(name) : operator.drain(name, DRAIN_MS);
+            onStopResponse(name, noted(response));
         });
+    }
+
+    private void onStopResponse(String name, MirrorResponse response) {
+        // A coordinator that has failed as a whole may have proposed the stop.
+        if (response.errorCode() == 0) {
+            stopping.remove(name);
+        }
     }
 
     void start() {
@@ -204,7 +210,7 @@ final class Commands {
         change.run();
         awaitResponses();
         for (MirrorResponse response : responses) {
-            stopping.remove(name);
+            onStopResponse(name, response);
             if (Operator.errorOf(response) == 0 && !contested) {
                 world.auditor.claims().checkDrained(name, response);
                 outcomes.accept(Outcome.DRAIN);
