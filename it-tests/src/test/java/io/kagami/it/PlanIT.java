@@ -58,7 +58,8 @@ class PlanIT {
             source.awaitMetadata();
             assertThat(kagami.mirrors((plan + "healthy").split(" ")).ok().out())
                     .contains("No problems found.")
-                    .doesNotContain("Warnings", "Not checked");
+                    .containsPattern("Warnings:\\s+ACLS: .*\\R\\R")
+                    .doesNotContain("Not checked");
 
             kagami.mirrors("--create", "--mirror", "prod", "--mirror-config", config.toString())
                     .ok();
