@@ -3,7 +3,9 @@ package io.kagami.broker;
 import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.config.ClusterConfig;
+import io.kagami.broker.config.ConfigOverride;
 import io.kagami.broker.config.MirrorSecurityConfig;
+import io.kagami.broker.config.ReplicaSelectorConfig;
 import io.kagami.broker.config.SecurityConfig;
 import io.kagami.broker.core.group.ConsumerLimits;
 import java.nio.file.Path;
@@ -224,7 +226,8 @@ public record BrokerConfig(
 
     /** @param overrides {@code key=value} of the command line, which take precedence over the file */
     public static BrokerConfig load(Path file, List<String> overrides) {
-        return BrokerConfigReader.load(file, overrides);
+        return BrokerConfigReader.load(
+                file, overrides.stream().map(ConfigOverride::parse).toList());
     }
 
     /** The key file for mirror credentials, and what mirror configurations may use on this broker. */
@@ -235,5 +238,10 @@ public record BrokerConfig(
     /** TLS and SASL of the listeners, the authorizer and the audit log. */
     public SecurityConfig security() {
         return SecurityConfig.of(this);
+    }
+
+    /** Whether consumers are sent to a replica in their own rack (KIP-392). */
+    public boolean rackAwareReplicaSelector() {
+        return ReplicaSelectorConfig.isRackAware(this);
     }
 }

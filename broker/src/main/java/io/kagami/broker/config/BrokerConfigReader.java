@@ -54,7 +54,7 @@ public final class BrokerConfigReader {
     }
 
     /** @throws ConfigFault if the file or an override is invalid */
-    public static BrokerConfig load(Path file, List<String> overrides) {
+    public static BrokerConfig load(Path file, List<ConfigOverride> overrides) {
         return from(ServerFile.read(file, overrides), file.toString());
     }
 

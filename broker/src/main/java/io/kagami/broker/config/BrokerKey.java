@@ -86,6 +86,12 @@ enum BrokerKey {
             any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
             "Rack of this broker. The replicas of a partition are spread over racks."),
+    REPLICA_SELECTOR(
+            "replica.selector.class",
+            "",
+            any(ConfigDef.Type.STRING),
+            Update.READ_ONLY,
+            "With org.apache.kafka.common.replica.RackAwareReplicaSelector, a consumer fetches from an in-sync replica whose broker.rack equals its client.rack. Empty means the leader."),
     HEARTBEAT_INTERVAL(
             "broker.heartbeat.interval.ms",
             "1000",

@@ -8,6 +8,7 @@ import io.kagami.protocol.config.Spelling;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -57,22 +58,20 @@ final class ServerFile {
         warnOfUnread(variables);
     }
 
-    /** @param overrides {@code key=value} of the command line */
-    static ServerFile read(Path path, List<String> overrides) {
+    /** The last override of a key wins. */
+    static ServerFile read(Path path, List<ConfigOverride> overrides) {
         Map<String, String> values = new LinkedHashMap<>();
-        for (String assignment : overrides) {
-            int at = assignment.indexOf('=');
-            if (at <= 0) {
-                throw new ConfigFault("--override needs key=value, not \"" + ConfigText.key(assignment) + "\"");
-            }
-            values.put(
-                    assignment.substring(0, at).strip(),
-                    assignment.substring(at + 1).strip());
+        Map<String, String> origins = new HashMap<>();
+        for (ConfigOverride override : overrides) {
+            values.put(override.key(), override.value());
+            origins.put(override.key(), ConfigText.escape(override.origin()));
         }
+        boolean readsVariables =
+                overrides.stream().anyMatch(override -> !override.origin().equals(ConfigOverride.COMMAND_LINE));
         try {
             return new ServerFile(
-                    PropertiesFile.readResolvable(path, values, PathValues::namesLiteralDirectory),
-                    System.getenv().keySet());
+                    PropertiesFile.readResolvable(path, values, origins::get, PathValues::namesLiteralDirectory),
+                    readsVariables ? Set.of() : System.getenv().keySet());
         } catch (InvalidConfig e) {
             throw new ConfigFault(e.getMessage(), e);
         }
@@ -110,6 +109,7 @@ final class ServerFile {
             return;
         }
         SecurityConfig.refusal(row, value, file.values()).ifPresent(reason -> errors.add(subject(key) + reason));
+        ReplicaSelectorConfig.warning(row, value).ifPresent(warning -> warnings.add(subject(key) + warning));
         try {
             PathValues.warnings(row, value).forEach(warning -> warnings.add(subject(key) + warning));
         } catch (InvalidPathException e) {

@@ -12,10 +12,12 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
 /** A server, mirror or client properties file, with its config providers resolved in this process. */
 public final class PropertiesFile {
+    private static final String OVERRIDE = "--override";
     private static final Pattern SHELL_VARIABLE = Pattern.compile("\\$\\{[A-Za-z_]\\w*}");
 
     private final String name;
@@ -26,7 +28,11 @@ public final class PropertiesFile {
     private final List<String> errors;
 
     private PropertiesFile(
-            String text, String name, Map<String, String> overrides, BiPredicate<String, String> literal) {
+            String text,
+            String name,
+            Map<String, String> overrides,
+            UnaryOperator<String> originOf,
+            BiPredicate<String, String> literal) {
         this.name = ConfigText.escape(name);
         PropertiesSyntax syntax = new PropertiesSyntax(text, this.name);
         warnings = new ArrayList<>(syntax.warnings());
@@ -35,7 +41,7 @@ public final class PropertiesFile {
             origins.put(key, entry.where());
         });
         written.putAll(overrides);
-        overrides.keySet().forEach(key -> origins.put(key, "--override"));
+        overrides.keySet().forEach(key -> origins.put(key, originOf.apply(key)));
 
         errors = new ArrayList<>(syntax.errors());
         ConfigProviders providers = new ConfigProviders(written);
@@ -78,16 +84,21 @@ public final class PropertiesFile {
      * @throws InvalidConfig with every problem of the file
      */
     public static PropertiesFile read(Path file, Map<String, String> overrides, BiPredicate<String, String> literal) {
-        return readResolvable(file, overrides, literal).requireValid();
+        return readResolvable(file, overrides, key -> OVERRIDE, literal).requireValid();
     }
 
     /**
      * Like {@link #read(Path, Map, BiPredicate)}, but omits keys with unresolved references from {@link #values}. The caller must report
      * {@link #unresolved} together with its own errors.
+     *
+     * @param originOf where the override of a key comes from
      */
     public static PropertiesFile readResolvable(
-            Path file, Map<String, String> overrides, BiPredicate<String, String> literal) {
-        return new PropertiesFile(TextFile.read(file), file.toString(), overrides, literal);
+            Path file,
+            Map<String, String> overrides,
+            UnaryOperator<String> originOf,
+            BiPredicate<String, String> literal) {
+        return new PropertiesFile(TextFile.read(file), file.toString(), overrides, originOf, literal);
     }
 
     /**
@@ -114,7 +125,7 @@ public final class PropertiesFile {
 
     /** Reads text as if it were the file {@code name}. */
     public static PropertiesFile parse(String text, String name) {
-        return new PropertiesFile(text, name, Map.of(), (key, value) -> false).requireValid();
+        return new PropertiesFile(text, name, Map.of(), key -> OVERRIDE, (key, value) -> false).requireValid();
     }
 
     /**
@@ -123,7 +134,7 @@ public final class PropertiesFile {
      * @throws InvalidConfig with every unresolved reference
      */
     public static Map<String, String> resolve(Map<String, String> configs) {
-        return new PropertiesFile("", "", configs, (key, value) -> value == null)
+        return new PropertiesFile("", "", configs, key -> OVERRIDE, (key, value) -> value == null)
                 .requireValid()
                 .values();
     }
