@@ -26,6 +26,7 @@ import io.kagami.broker.clean.RecordRewriter;
 import io.kagami.broker.cluster.QuorumHealth;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.config.DynamicBrokerConfig;
+import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.config.PeerConfig;
 import io.kagami.broker.config.StatusPageAccess;
 import io.kagami.broker.coordinator.OffsetsTopic;
@@ -266,11 +267,11 @@ public final class Broker implements AutoCloseable {
             live.follow(now -> cleaner.change(BrokerOptions.cleanerSettings(now.cleaning())));
         }
         missing.set("starting the request handlers");
-        Listener controller = config.cluster().controllerListener();
+
         QuorumHandler quorum = new QuorumHandler(
                 cluster,
                 network::requestController,
-                controller == null ? "" : controller.name(),
+                config.security().controller().map(ListenerSecurityConfig::name).orElse(""),
                 bound::advertised,
                 clock);
         Handler routed = new InterBrokerApis(
@@ -434,7 +435,11 @@ public final class Broker implements AutoCloseable {
                 ApiKeys.ALTER_REPLICA_LOG_DIRS.id,
                 (Handler) directories::alter));
         families.add(quorum.handlers());
-        families.add(Map.of(PrivateApi.NODE_MESSAGES.key(), ClusterNetwork::refuseNodeMessages));
+        families.add(Map.of(
+                PrivateApi.NODE_MESSAGES.key(),
+                ClusterNetwork::refuseNodeMessages,
+                PrivateApi.POLL_NODE_MESSAGES.key(),
+                ClusterNetwork::refuseNodeMessages));
         families.add(groups.handlers());
         SecurityWriter securityWriter = new SecurityWriter(cluster, security.audit());
         families.add(SecurityApis.handlers(securityWriter, security.authorizer().isPresent()));

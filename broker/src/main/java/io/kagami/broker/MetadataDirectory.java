@@ -19,7 +19,7 @@ final class MetadataDirectory {
         }
         ReserveFile.releaseForStart(config.logDirs(), config.metadataDir());
         config.logDirs().forEach(Adoption::refuseUnfinished);
-        Adoption.refuseKafkaMetadata(config.metadataDir());
+        Adoption.refuseKafkaMetadata(config);
         return lostBesideLogs(config);
     }
 

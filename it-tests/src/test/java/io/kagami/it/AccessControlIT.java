@@ -76,8 +76,11 @@ class AccessControlIT {
         acls("--add --mirror " + operation + " --allow-principal User:" + operation + " --operation " + operation)
                 .ok();
         try (Operator user = new Operator(kagami.scramClient(operation))) {
-            for (PrivateApi api : EnumSet.complementOf(
-                    EnumSet.of(PrivateApi.LIST_CLUSTER_MIRRORS, PrivateApi.NODE_MESSAGES, PrivateApi.NODE_CALLS))) {
+            for (PrivateApi api : EnumSet.complementOf(EnumSet.of(
+                    PrivateApi.LIST_CLUSTER_MIRRORS,
+                    PrivateApi.NODE_MESSAGES,
+                    PrivateApi.POLL_NODE_MESSAGES,
+                    PrivateApi.NODE_CALLS))) {
                 assertThat(isDenied(user, api, operation))
                         .as("%s", api)
                         .isEqualTo(!api.name().matches(allowed.replace(' ', '|')));

@@ -48,6 +48,15 @@ public final class MirrorMessages {
     /** @param clusterId the receiver's; null while it has none, or if the sender is not authorized */
     public record NodeMessagesResponse(short errorCode, String errorMessage, String clusterId) implements Body {}
 
+    /** @param mailbox the address that the sender has given to the other nodes */
+    public record PollNodeMessagesRequest(String clusterId, String mailbox, int maxWaitMs) implements Body {}
+
+    public record PollNodeMessagesResponse(short errorCode, String errorMessage, List<NodeMessage> messages)
+            implements Body {}
+
+    /** @param kind as in NodeMessages */
+    public record NodeMessage(short kind, ByteBuffer bytes) {}
+
     public record DeleteClusterMirrorRequest(String mirror) implements Body {}
 
     /**

@@ -30,7 +30,9 @@ public enum PrivateApi {
     CHECK_CLUSTER_MIRROR(10018),
     VERIFY_MIRROR_TOPICS(10019),
     /** Served by the partition's leader only. */
-    VERIFY_MIRROR_RECORDS(10020);
+    VERIFY_MIRROR_RECORDS(10020),
+    /** From a broker without a controller listener, to the controller listener of another node. */
+    POLL_NODE_MESSAGES(10021);
 
     private static final PrivateApi[] VALUES = values();
 

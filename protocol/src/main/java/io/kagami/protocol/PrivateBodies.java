@@ -21,12 +21,15 @@ import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.MirroredCut;
 import io.kagami.protocol.MirrorMessages.MirroredPosition;
+import io.kagami.protocol.MirrorMessages.NodeMessage;
 import io.kagami.protocol.MirrorMessages.NodeMessagesRequest;
 import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
 import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
 import io.kagami.protocol.MirrorMessages.PatternMatch;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.PollNodeMessagesRequest;
+import io.kagami.protocol.MirrorMessages.PollNodeMessagesResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
@@ -53,6 +56,7 @@ final class PrivateBodies {
             case CREATE_CLUSTER_MIRROR -> request ? CreateClusterMirrorRequest.class : MirrorResponse.class;
             case ALTER_CLUSTER_MIRROR -> request ? AlterClusterMirrorRequest.class : MirrorResponse.class;
             case NODE_MESSAGES, NODE_CALLS -> request ? NodeMessagesRequest.class : NodeMessagesResponse.class;
+            case POLL_NODE_MESSAGES -> request ? PollNodeMessagesRequest.class : PollNodeMessagesResponse.class;
             case DELETE_CLUSTER_MIRROR -> request ? DeleteClusterMirrorRequest.class : MirrorResponse.class;
             case START_MIRROR_TOPICS,
                     STOP_MIRROR_TOPICS,
@@ -96,6 +100,13 @@ final class PrivateBodies {
             body = new NodeMessagesRequest(in.nullableString(), in.int16(), in.list(in::bytes));
         } else if (type == NodeMessagesResponse.class) {
             body = new NodeMessagesResponse(in.int16(), in.nullableString(), in.nullableString());
+        } else if (type == PollNodeMessagesRequest.class) {
+            body = new PollNodeMessagesRequest(in.nullableString(), in.string(), in.int32());
+        } else if (type == PollNodeMessagesResponse.class) {
+            body = new PollNodeMessagesResponse(
+                    in.int16(),
+                    in.nullableString(),
+                    in.list(() -> in.struct(() -> new NodeMessage(in.int16(), in.bytes()))));
         } else if (type == DeleteClusterMirrorRequest.class) {
             body = new DeleteClusterMirrorRequest(in.string());
         } else if (type == MirrorTopicsRequest.class) {
@@ -150,6 +161,18 @@ final class PrivateBodies {
             out.int16(b.errorCode());
             out.nullableString(b.errorMessage());
             out.nullableString(b.clusterId());
+        } else if (body instanceof PollNodeMessagesRequest b) {
+            out.nullableString(b.clusterId());
+            out.string(b.mailbox());
+            out.int32(b.maxWaitMs());
+        } else if (body instanceof PollNodeMessagesResponse b) {
+            out.int16(b.errorCode());
+            out.nullableString(b.errorMessage());
+            out.list(b.messages(), message -> {
+                out.int16(message.kind());
+                out.byteString(message.bytes());
+                out.tags();
+            });
         } else if (body instanceof DeleteClusterMirrorRequest b) {
             out.string(b.mirror());
         } else if (body instanceof MirrorTopicsRequest b) {

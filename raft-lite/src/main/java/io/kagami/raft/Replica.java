@@ -317,7 +317,7 @@ public final class Replica {
     }
 
     private void onStatus(Envelope envelope, Message.Status status) {
-        discovery.receive(status);
+        discovery.receive(envelope.sender(), status);
         if (guard != null) {
             guard.onStatus(envelope.sender(), status);
         }

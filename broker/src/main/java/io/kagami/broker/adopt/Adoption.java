@@ -1,5 +1,7 @@
 package io.kagami.broker.adopt;
 
+import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.cluster.ClusterReader;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.core.adopt.Journal;
@@ -17,6 +19,7 @@ import io.kagami.log.disk.FileReason;
 import io.kagami.log.segment.FileNames;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
@@ -104,11 +107,17 @@ public final class Adoption {
     }
 
     /** A broker started with Kafka's own server file would find no topics there and treat every log as a stray. */
-    public static void refuseKafkaMetadata(Path metadataDir) {
-        if (Files.isDirectory(metadataDir.resolve(KafkaMetadataReader.DIRECTORY))
-                && !ClusterReader.isMetadata(metadataDir)) {
+    public static void refuseKafkaMetadata(BrokerConfig config) {
+        // The value can be a log directory, in which case Kagami's metadata directory is inside it.
+        Path configured = Optional.ofNullable(config.shown().get("metadata.log.dir"))
+                .map(BrokerSetting::inFile)
+                .filter(value -> !value.isEmpty())
+                .map(Platform.current()::path)
+                .orElse(config.metadataDir());
+        if (Files.isDirectory(configured.resolve(KafkaMetadataReader.DIRECTORY))
+                && !ClusterReader.isMetadata(config.metadataDir())) {
             throw new AdoptionFailed(
-                    metadataDir + " holds the metadata log of an Apache Kafka node. Set metadata.log.dir"
+                    configured + " holds the metadata log of an Apache Kafka node. Set metadata.log.dir"
                             + " and log.dirs to new directories; kagami storage adopt imports Kafka's data");
         }
     }

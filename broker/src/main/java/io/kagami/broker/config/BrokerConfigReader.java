@@ -55,7 +55,15 @@ public final class BrokerConfigReader {
 
     /** @throws ConfigFault if the file or an override is invalid */
     public static BrokerConfig load(Path file, List<ConfigOverride> overrides) {
-        return from(ServerFile.read(file, overrides), file.toString());
+        ServerFile server = ServerFile.read(file, overrides);
+        BrokerConfig declared = from(server, file.toString());
+        List<String> warnings = new ArrayList<>(server.warnings());
+        warnings.addAll(FoundingCheck.warnings(declared, server));
+        Map<String, ServerFile.Entry> entries = new LinkedHashMap<>(server.entries());
+        entries.putAll(JaasFile.entries(System.getProperty(JaasFile.PROPERTY), declared, warnings::add));
+        return warnings.equals(server.warnings()) && entries.equals(server.entries())
+                ? declared
+                : from(entries, warnings, file.toString());
     }
 
     /** Reads lines as if they were the file {@code name}. */
@@ -64,8 +72,12 @@ public final class BrokerConfigReader {
     }
 
     private static BrokerConfig from(ServerFile file, String name) {
-        BrokerConfigReader reader = new BrokerConfigReader(file.entries(), name, null);
-        reader.warnings.addAll(file.warnings());
+        return from(file.entries(), file.warnings(), name);
+    }
+
+    private static BrokerConfig from(Map<String, ServerFile.Entry> entries, List<String> warnings, String name) {
+        BrokerConfigReader reader = new BrokerConfigReader(entries, name, null);
+        reader.warnings.addAll(warnings);
         return reader.read();
     }
 
@@ -121,12 +133,10 @@ public final class BrokerConfigReader {
                 integer(BrokerKey.NODE_ID),
                 emptyToNull(text(BrokerKey.CLUSTER_ID)),
                 listeners,
-                addresses.advertised(listeners),
+                running == null ? addresses.advertised(listeners) : running.advertised(),
                 logDirs,
                 integer(BrokerKey.RECOVERY_THREADS),
-                text(BrokerKey.METADATA_LOG_DIR).isEmpty()
-                        ? logDirs.get(0).resolve("cluster_metadata")
-                        : Platform.current().path(text(BrokerKey.METADATA_LOG_DIR)),
+                running == null ? metadataDir(logDirs) : running.metadataDir(),
                 integer(BrokerKey.NUM_PARTITIONS),
                 (short) integer(BrokerKey.REPLICATION_FACTOR),
                 Boolean.parseBoolean(text(BrokerKey.AUTO_CREATE)),
@@ -171,6 +181,16 @@ public final class BrokerConfigReader {
             throw new ConfigFault(name + ": log.dirs is required; set it to one or more log directories");
         }
         return List.copyOf(all);
+    }
+
+    /** Kafka keeps its metadata log in a subdirectory, so its files may name a log directory here. */
+    private Path metadataDir(List<Path> logDirs) {
+        String configured = text(BrokerKey.METADATA_LOG_DIR);
+        Path directory =
+                configured.isEmpty() ? logDirs.get(0) : Platform.current().path(configured);
+        return logDirs.stream().anyMatch(logDir -> PathValues.isSameDirectory(logDir, directory))
+                ? directory.resolve("cluster_metadata")
+                : directory;
     }
 
     /** Kafka accepts a request limit below the batch limit, so this only warns. */

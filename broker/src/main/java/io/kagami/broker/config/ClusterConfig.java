@@ -9,7 +9,7 @@ import java.util.Map;
  * The roles of this node, how it finds the cluster, and how it replicates. Voters and bootstrap servers apply to a node without metadata;
  * afterwards the metadata log defines the membership.
  *
- * @param voters "host:port" by node ID; non-empty only if this node may found a cluster of several voters
+ * @param voters "host:port" by node ID; non-empty only if this node may found a cluster that has other nodes
  * @param bootstrapServers non-empty only if this node must join a cluster; never contains this node's own address
  * @param controllerListener null if none is bound
  * @param controllerAddress the advertised "host:port" of the controller listener, or ""; port 0 stands for the port that is bound

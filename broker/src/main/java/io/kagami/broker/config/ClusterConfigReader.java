@@ -27,8 +27,6 @@ import java.util.regex.Pattern;
  */
 final class ClusterConfigReader {
     private static final Pattern VOTER = Pattern.compile("(\\d{1,9})@(.*)");
-    private static final Pattern ADDRESS =
-            Pattern.compile("(?:[A-Za-z0-9_]+://)?(\\[[0-9a-fA-F:.%]+]|[^:\\[\\]/@\\s]+):(\\d{1,5})");
 
     /** The part of the configuration that is fixed at startup. */
     private record Membership(
@@ -75,20 +73,22 @@ final class ClusterConfigReader {
     /** @param listeners all but the controller listeners */
     ClusterConfig read(ListenerReader reader, List<Listener> listeners) {
         int nodeId = integer(BrokerKey.NODE_ID);
-        Map<Integer, HostPort> voters = voters();
+        Map<Integer, HostPort> voters = voters(nodeId);
         Optional<Listener> declared = reader.controllerListener();
         Optional<HostPort> advertised = reader.advertisedController();
         List<String> bootstrapServers = bootstrapServers(nodeId, voters, declared, advertised);
-        boolean founder = voters.size() > 1 && voters.containsKey(nodeId);
+        boolean founder = voters.containsKey(nodeId) && (voters.size() > 1 || !broker);
         boolean standalone = broker && !founder && bootstrapServers.isEmpty();
         checkRoles(listeners, voters.containsKey(nodeId), bootstrapServers);
 
         Listener bound = null;
         String address = "";
         if (declared.isPresent()) {
-            Optional<HostPort> asVoter = Optional.ofNullable(voters.get(nodeId));
+            Optional<HostPort> asVoter =
+                    Optional.ofNullable(voters.get(nodeId)).filter(voter -> !Addresses.isWildcard(voter.host()));
             try {
-                HostPort told = controllerAddress(declared.get(), founder ? asVoter : advertised.or(() -> asVoter));
+                HostPort told = controllerAddress(
+                        reader, declared.get(), voters.size() > 1 && founder ? asVoter : advertised.or(() -> asVoter));
                 if (founder && declared.get().address().port() == 0) {
                     throw fault.apply(
                             BrokerKey.LISTENERS, "the controller listener of a voter needs a fixed port, not 0");
@@ -98,11 +98,14 @@ final class ClusterConfigReader {
             } catch (ConfigFault e) {
                 tolerate(standalone, e, "The controller listener is not opened, so no other node can join");
             }
+        } else if (!controller) {
+            reader.checkControllerLogin();
         } else if (!standalone) {
             throw fault.apply(
                     BrokerKey.LISTENERS,
-                    "every node of a cluster needs a controller listener, also with process.roles=broker. Add one, such as"
-                            + " CONTROLLER://HOST:9093, and name it in controller.listener.names");
+                    "a controller needs a controller listener. Add one, such as CONTROLLER://HOST:9093, and name it in"
+                            + " controller.listener.names"
+                            + (founder || !broker ? "" : ", or set process.roles=broker"));
         }
 
         String interBroker = defaultInterBrokerListener(listeners);
@@ -120,6 +123,7 @@ final class ClusterConfigReader {
         Map<Integer, String> founders = new TreeMap<>();
         if (founder) {
             voters.forEach((id, voter) -> founders.put(id, voter.toString()));
+            founders.put(nodeId, address);
         }
         return build(
                 new Membership(Collections.unmodifiableMap(founders), bootstrapServers, bound, address, interBroker));
@@ -155,7 +159,7 @@ final class ClusterConfigReader {
         }
     }
 
-    private Map<Integer, HostPort> voters() {
+    private Map<Integer, HostPort> voters(int nodeId) {
         Map<Integer, HostPort> voters = new TreeMap<>();
         for (String each : ValueRule.split(text.apply(BrokerKey.QUORUM_VOTERS))) {
             Matcher match = VOTER.matcher(each);
@@ -169,6 +173,9 @@ final class ClusterConfigReader {
             if (voters.put(Integer.parseInt(match.group(1)), address) != null) {
                 throw fault.apply(BrokerKey.QUORUM_VOTERS, "lists node " + match.group(1) + " twice");
             }
+        }
+        if (!voters.keySet().equals(Set.of(nodeId))) {
+            voters.values().forEach(address -> requireHost(BrokerKey.QUORUM_VOTERS, address));
         }
         return voters;
     }
@@ -184,13 +191,11 @@ final class ClusterConfigReader {
                                 + " whose node.id is " + nodeId);
             }
         });
-        List<HostPort> others = ValueRule.split(text.apply(BrokerKey.QUORUM_BOOTSTRAP)).stream()
-                .map(each -> address(each)
-                        .orElseThrow(
-                                () -> fault.apply(BrokerKey.QUORUM_BOOTSTRAP, "\"" + each + "\" is not host:port")))
+        List<HostPort> others = listedBootstrapServers().stream()
                 .filter(address -> !address.equals(voters.get(nodeId)) && !isOwn(address, own, advertised))
                 .distinct()
                 .toList();
+        others.forEach(address -> requireHost(BrokerKey.QUORUM_BOOTSTRAP, address));
         if (voters.keySet().equals(Set.of(nodeId)) && !others.isEmpty()) {
             throw fault.apply(
                     BrokerKey.QUORUM_BOOTSTRAP,
@@ -204,13 +209,23 @@ final class ClusterConfigReader {
                 .stream().map(HostPort::toString).toList();
     }
 
+    private List<HostPort> listedBootstrapServers() {
+        return ValueRule.split(text.apply(BrokerKey.QUORUM_BOOTSTRAP)).stream()
+                .map(each -> address(each)
+                        .orElseThrow(
+                                () -> fault.apply(BrokerKey.QUORUM_BOOTSTRAP, "\"" + each + "\" is not host:port")))
+                .toList();
+    }
+
     private static Optional<HostPort> address(String text) {
-        Matcher match = ADDRESS.matcher(text);
-        return Optional.of(match)
-                .filter(Matcher::matches)
-                .map(found -> ListenerReader.hostPort(found.group(1), found.group(2)))
-                .filter(address -> address.port() > 0 && address.port() <= 65_535)
-                .filter(address -> !ListenerReader.isWildcard(address.host()));
+        return Addresses.address(text).filter(address -> address.port() > 0);
+    }
+
+    /** Only a node that is its whole quorum can do without a host, as in {@code 1@:9093}. */
+    private void requireHost(BrokerKey key, HostPort address) {
+        if (Addresses.isWildcard(address.host())) {
+            throw fault.apply(key, "no node can connect to " + address + "; use the host name of that controller");
+        }
     }
 
     private boolean isOwn(HostPort address, Optional<Listener> own, Optional<HostPort> advertised) {
@@ -220,10 +235,13 @@ final class ClusterConfigReader {
         if (own.isEmpty() || own.get().address().port() != address.port()) {
             return false;
         }
+        if (Addresses.isWildcard(address.host())) {
+            return true;
+        }
         String boundHost = own.get().address().host();
         try {
             for (InetAddress each : InetAddress.getAllByName(address.host())) {
-                if (ListenerReader.isWildcard(boundHost)
+                if (Addresses.isWildcard(boundHost)
                         ? each.isLoopbackAddress() || NetworkInterface.getByInetAddress(each) != null
                         : each.equals(InetAddress.getByName(boundHost))) {
                     return true;
@@ -236,14 +254,14 @@ final class ClusterConfigReader {
         return false;
     }
 
-    private HostPort controllerAddress(Listener listener, Optional<HostPort> advertised) {
-        if (advertised.isEmpty() && ListenerReader.isWildcard(listener.address().host())) {
-            throw fault.apply(
-                    BrokerKey.LISTENERS,
-                    "listener " + listener + " binds all interfaces; set advertised.listeners to the address that the"
-                            + " other nodes use");
-        }
-        HostPort address = advertised.orElse(listener.address());
+    private HostPort controllerAddress(ListenerReader reader, Listener listener, Optional<HostPort> advertised) {
+        HostPort address = advertised
+                .or(() -> Optional.of(listener.address()).filter(bound -> !Addresses.isWildcard(bound.host())))
+                .or(() -> listedBootstrapServers().stream()
+                        .filter(listed -> !Addresses.isWildcard(listed.host())
+                                && isOwn(listed, Optional.of(listener), Optional.empty()))
+                        .findFirst())
+                .orElseGet(() -> reader.onLocalHost(listener, listener.address().port()));
         return address.port() == 0
                 ? new HostPort(address.host(), listener.address().port())
                 : address;

@@ -24,13 +24,10 @@ final class KafkaServerKeys {
             "metrics.jmx.",
             "kafka.csv.metrics.",
             "rsm.config.",
-            "rlmm.config.",
-            "confluent.support.",
-            "confluent.metrics.");
+            "rlmm.config.");
 
-    private static final String SECURITY = "is not supported, and ignoring it would weaken security: ";
-    private static final String DURABILITY =
-            "is not supported with this value, and ignoring it would weaken durability: ";
+    static final String SECURITY = "is not supported, and ignoring it would weaken security: ";
+    static final String DURABILITY = "is not supported with this value, and ignoring it would weaken durability: ";
     private static final String PLAINTEXT = "has no effect, and ignoring it would weaken security: "
             + "all listeners are PLAINTEXT. Add an SSL or SASL listener, or remove the key; TLS and SASL towards a source belong in the mirror's config";
 

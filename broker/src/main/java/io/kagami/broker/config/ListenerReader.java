@@ -25,9 +25,7 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /** Parses and validates listeners and advertised listeners. Resolves host names. */
 final class ListenerReader {
-    private static final Pattern LISTENER =
-            Pattern.compile("([A-Za-z0-9_]+)://(\\[[0-9a-fA-F:.%]+]|[^:\\[\\]/]*):(\\d{1,5})");
-    private static final Pattern HTTP = Pattern.compile("http://(\\[[0-9a-fA-F:.%]+]|[^:\\[\\]/]+):(\\d{1,5})/?");
+    private static final Pattern HTTP = Pattern.compile("(http://.+?)/?");
 
     private final UnaryOperator<String> file;
     private final Function<BrokerKey, String> text;
@@ -87,7 +85,7 @@ final class ListenerReader {
     Optional<HostPort> advertisedController() {
         return controllerListener()
                 .flatMap(listener -> advertised(listener.name()))
-                .filter(address -> !isWildcard(address.host()));
+                .filter(address -> !Addresses.isWildcard(address.host()));
     }
 
     /**
@@ -104,14 +102,7 @@ final class ListenerReader {
         ListenerSecurityConfig security = security(listener.name());
         if (security.isSecured()) {
             checkSecured(listener, security);
-            if (security.peerMechanism(ListenerKey.CONTROLLER_MECHANISM).startsWith("SCRAM")) {
-                throw fault.apply(
-                        BrokerKey.CONTROLLER_LISTENERS,
-                        "listener " + listener.name()
-                                + " cannot use SCRAM, whose credentials are stored in the metadata"
-                                + " log that this listener replicates. Use mutual TLS, or set "
-                                + ListenerKey.CONTROLLER_MECHANISM + " to PLAIN, OAUTHBEARER or GSSAPI");
-            }
+            checkControllerMechanism(security);
             checkPeerMechanism(security, ListenerKey.CONTROLLER_MECHANISM);
         }
         // An authorizer is no substitute: nodes without certificates are User:ANONYMOUS, like everyone else.
@@ -132,6 +123,27 @@ final class ListenerReader {
             warnings.accept("Only the first listener in controller.listener.names is opened: " + listener);
         }
         return listener;
+    }
+
+    /** @throws ConfigFault if a broker without a controller listener could not log in to the controllers */
+    void checkControllerLogin() {
+        if (controllerNames().isEmpty()) {
+            throw fault.apply(
+                    BrokerKey.CONTROLLER_LISTENERS,
+                    "must name the listener of the controllers, such as CONTROLLER, so that this broker knows its security protocol");
+        }
+        checkControllerMechanism(security(controllerNames().get(0)));
+    }
+
+    private void checkControllerMechanism(ListenerSecurityConfig security) {
+        if (security.peerMechanism(ListenerKey.CONTROLLER_MECHANISM).startsWith("SCRAM")) {
+            throw fault.apply(
+                    BrokerKey.CONTROLLER_LISTENERS,
+                    "listener " + security.name()
+                            + " cannot use SCRAM, whose credentials are stored in the metadata"
+                            + " log that this listener replicates. Use mutual TLS, or set "
+                            + ListenerKey.CONTROLLER_MECHANISM + " to PLAIN, OAUTHBEARER or GSSAPI");
+        }
     }
 
     /** @throws ConfigFault if brokers could not log in to each other on this listener */
@@ -161,10 +173,6 @@ final class ListenerReader {
                 .filter(each -> each.name().equalsIgnoreCase(listener))
                 .map(Listener::address)
                 .findFirst();
-    }
-
-    static boolean isWildcard(String host) {
-        return host.isEmpty() || host.equals("0.0.0.0") || host.equals("::");
     }
 
     /** Kafka's stock file binds all interfaces but advertises localhost, so loopback serves the same clients. */
@@ -273,53 +281,66 @@ final class ListenerReader {
 
     Map<String, HostPort> advertised(List<Listener> listeners) {
         Map<String, HostPort> result = new LinkedHashMap<>();
-        Map<String, String> names = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        listeners.forEach(each -> names.put(each.name(), each.name()));
+        Map<String, Listener> byName = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        listeners.forEach(each -> byName.put(each.name(), each));
         for (Listener each : parseListeners(BrokerKey.ADVERTISED_LISTENERS)) {
             if (isController(each.name())) {
                 continue;
             }
-            if (!names.containsKey(each.name())) {
+            Listener bound = byName.get(each.name());
+            if (bound == null) {
                 throw fault.apply(BrokerKey.ADVERTISED_LISTENERS, "listeners does not define " + each.name());
             }
-            if (each.address().host().equals("0.0.0.0") || each.address().host().equals("::")) {
-                throw fault.apply(BrokerKey.ADVERTISED_LISTENERS, "clients cannot connect to " + each.address());
+            HostPort address = each.address();
+            if (address.host().isEmpty()) {
+                address = onLocalHost(bound, address.port());
+            } else if (Addresses.isWildcard(address.host())) {
+                throw fault.apply(
+                        BrokerKey.ADVERTISED_LISTENERS,
+                        "clients cannot connect to " + address + "; use the host name that they know");
             }
-            result.put(names.get(each.name()), each.address());
+            result.put(bound.name(), address);
         }
         for (Listener each : listeners) {
-            if (!result.containsKey(each.name()) && isWildcard(each.address().host())) {
+            if (result.containsKey(each.name())
+                    || !Addresses.isWildcard(each.address().host())) {
+                continue;
+            }
+            if (!each.address().host().isEmpty()) {
                 throw fault.apply(
                         BrokerKey.LISTENERS,
                         "listener " + each
                                 + " binds all interfaces; set advertised.listeners to the address that clients use");
             }
+            result.put(each.name(), onLocalHost(each, each.address().port()));
         }
         return result;
+    }
+
+    /** The address to advertise for a listener whose host is not given. */
+    HostPort onLocalHost(Listener listener, int port) {
+        try {
+            return new HostPort(Addresses.localHost(listener.address().host()), port);
+        } catch (UnknownHostException e) {
+            throw fault.apply(
+                    BrokerKey.LISTENERS,
+                    "listener " + listener + " has no advertised host, and the name of this machine cannot be resolved;"
+                            + " give it a host in advertised.listeners");
+        }
     }
 
     private List<Listener> parseListeners(BrokerKey key) {
         List<Listener> all = new ArrayList<>();
         Set<String> names = new HashSet<>();
         for (String each : ValueRule.split(text.apply(key))) {
-            Matcher match = LISTENER.matcher(each);
-            if (!match.matches() || Integer.parseInt(match.group(3)) > 65_535) {
-                throw fault.apply(key, "\"" + each + "\" is not NAME://host:port");
+            Listener listener = Addresses.listener(each)
+                    .orElseThrow(() -> fault.apply(key, "\"" + each + "\" is not NAME://host:port"));
+            if (!names.add(listener.name())) {
+                throw fault.apply(key, "listener " + listener.name() + " is defined twice");
             }
-            if (match.group(2).isEmpty() && key == BrokerKey.ADVERTISED_LISTENERS && !isController(match.group(1))) {
-                throw fault.apply(key, "\"" + each + "\" has no host");
-            }
-            if (!names.add(match.group(1))) {
-                throw fault.apply(key, "listener " + match.group(1) + " is defined twice");
-            }
-            all.add(new Listener(match.group(1), hostPort(match.group(2), match.group(3))));
+            all.add(listener);
         }
         return List.copyOf(all);
-    }
-
-    static HostPort hostPort(String host, String port) {
-        boolean bracketed = host.startsWith("[");
-        return new HostPort(bracketed ? host.substring(1, host.length() - 1) : host, Integer.parseInt(port));
     }
 
     HostPort metricsListener() {
@@ -327,10 +348,11 @@ final class ListenerReader {
         if (value.isEmpty()) {
             return null;
         }
-        Matcher match = HTTP.matcher(value);
-        if (!match.matches() || Integer.parseInt(match.group(2)) > 65_535) {
-            throw fault.apply(BrokerKey.METRICS_LISTENER, "\"" + value + "\" is not http://host:port");
-        }
-        return hostPort(match.group(1), match.group(2));
+        return Optional.of(HTTP.matcher(value))
+                .filter(Matcher::matches)
+                .flatMap(match -> Addresses.address(match.group(1)))
+                .filter(address -> !address.host().isEmpty())
+                .orElseThrow(
+                        () -> fault.apply(BrokerKey.METRICS_LISTENER, "\"" + value + "\" is not http://host:port"));
     }
 }

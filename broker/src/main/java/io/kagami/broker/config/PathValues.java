@@ -2,6 +2,8 @@ package io.kagami.broker.config;
 
 import io.kagami.protocol.config.ConfigText;
 import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,6 +47,19 @@ final class PathValues {
                                             + ". If that is not intended, stop the broker, move any files to the intended path and set that path"));
         }
         return warnings;
+    }
+
+    /** Follows links if both exist. */
+    static boolean isSameDirectory(Path one, Path other) {
+        if (one.toAbsolutePath().normalize().equals(other.toAbsolutePath().normalize())) {
+            return true;
+        }
+        try {
+            return Files.isSameFile(one, other);
+        } catch (IOException e) {
+            // One of them does not exist yet, or fails when it is opened.
+            return false;
+        }
     }
 
     private static Optional<String> mistake(String path) {

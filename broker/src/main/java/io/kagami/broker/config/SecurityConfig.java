@@ -41,11 +41,11 @@ public record SecurityConfig(
                                         .orElseThrow(),
                                 file))
                         .toList(),
-                Optional.ofNullable(config.cluster().controllerListener())
-                        .map(listener -> new ListenerSecurityConfig(
-                                listener.name(),
+                controllerName(config.cluster(), text.apply(BrokerKey.CONTROLLER_LISTENERS))
+                        .map(name -> new ListenerSecurityConfig(
+                                name,
                                 ListenerSecurityConfig.controllerProtocolOf(
-                                                listener.name(),
+                                                name,
                                                 text.apply(BrokerKey.SECURITY_MAP),
                                                 text.apply(BrokerKey.LISTENERS))
                                         .orElseThrow(),
@@ -59,6 +59,13 @@ public record SecurityConfig(
                 auditLog.isEmpty()
                         ? config.metadataDir().resolve("audit.log")
                         : Platform.current().path(auditLog));
+    }
+
+    /** A broker that has no controller listener still logs in with the settings of that name. */
+    private static Optional<String> controllerName(ClusterConfig cluster, String names) {
+        return cluster.controllerListener() != null || cluster.standalone()
+                ? Optional.ofNullable(cluster.controllerListener()).map(BrokerConfig.Listener::name)
+                : ValueRule.split(names).stream().findFirst();
     }
 
     /** How this node logs in to the controller listeners of its peers. */

@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /** Reduces a server file, which may have been written for Apache Kafka, to valid values of {@link BrokerKey}s. */
@@ -53,7 +54,10 @@ final class ServerFile {
             throw new ConfigFault(String.join("\n", errors));
         }
         if (!ignored.isEmpty()) {
-            warnings.add("Ignoring Apache Kafka keys that have no effect in Kagami: " + String.join(", ", ignored));
+            warnings.add("Ignoring Apache Kafka keys that have no effect in Kagami: " + String.join(", ", ignored)
+                    + (ignored.stream().anyMatch(VendorKeys::isReporter)
+                            ? ". Kagami runs no metrics reporters; scrape /metrics at metrics.listener instead"
+                            : ""));
         }
         warnOfUnread(variables);
     }
@@ -85,6 +89,15 @@ final class ServerFile {
         return warnings;
     }
 
+    /** Whether the key has a value, even if it is ignored. */
+    boolean sets(String key) {
+        return !file.values().getOrDefault(key, "").isEmpty();
+    }
+
+    String where(String key) {
+        return file.where(key);
+    }
+
     private void review(String key, String value) {
         if (KNOWN.containsKey(key)) {
             accept(KNOWN.get(key), value);
@@ -92,6 +105,10 @@ final class ServerFile {
             acceptSynonym(key, value);
         } else if (isListenerSecurity(key) && hasSecuredListener()) {
             reviewListenerKey(key, value);
+        } else if (VendorKeys.contains(key)) {
+            VendorKeys.refusal(key, value)
+                    .ifPresentOrElse(
+                            reason -> errors.add(subject(key) + reason), () -> ignored.add(ConfigText.key(key)));
         } else if (KafkaServerKeys.contains(key)) {
             KafkaServerKeys.refusal(key, value)
                     .ifPresentOrElse(
@@ -162,7 +179,12 @@ final class ServerFile {
         String protocolMap = file.values().getOrDefault(BrokerKey.SECURITY_MAP.key(), "");
         String listeners = file.values().getOrDefault(BrokerKey.LISTENERS.key(), "");
         List<String> controllers = listenerNames(BrokerKey.CONTROLLER_LISTENERS.key());
-        return listenerNames(BrokerKey.LISTENERS.key()).stream()
+        // A broker connects to the controllers with the settings of their listener, even if it has none itself.
+        boolean onlyBroker =
+                file.values().getOrDefault(BrokerKey.PROCESS_ROLES.key(), "").equals("broker");
+        return Stream.concat(
+                        listenerNames(BrokerKey.LISTENERS.key()).stream(),
+                        controllers.stream().limit(onlyBroker ? 1 : 0))
                 .map(listener -> controllers.contains(listener)
                         ? ListenerSecurityConfig.controllerProtocolOf(listener, protocolMap, listeners)
                         : ListenerSecurityConfig.protocolOf(listener, protocolMap))

@@ -8,6 +8,7 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
 import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.PollNodeMessagesResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorStatesResponse;
@@ -81,6 +82,7 @@ public final class ErrorResponses {
             case PLAN_CLUSTER_MIRROR -> PlanClusterMirrorResponse.failed(code, message);
             case CHECK_CLUSTER_MIRROR -> CheckClusterMirrorResponse.failed(code, message);
             case VERIFY_MIRROR_TOPICS -> new VerifyMirrorTopicsResponse(code, message, List.of(), List.of());
+            case POLL_NODE_MESSAGES -> new PollNodeMessagesResponse(code, message, List.of());
             case VERIFY_MIRROR_RECORDS -> VerifyMirrorRecordsResponse.failed(code, message);
             default -> new MirrorResponse(code, message, List.of(), List.of());
         };

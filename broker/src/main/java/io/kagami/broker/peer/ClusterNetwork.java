@@ -49,7 +49,7 @@ public final class ClusterNetwork implements AutoCloseable {
         this.brokers = brokers;
         this.peers = new NettyPeers(settings, clusterId, brokers, () -> recoveryIndex);
         this.channel = new NettyControllerChannel(settings, clusterId);
-        this.apis = new ControllerApis(settings, clusterId, channel::deliver);
+        this.apis = new ControllerApis(settings, clusterId, channel);
     }
 
     /**
@@ -67,7 +67,10 @@ public final class ClusterNetwork implements AutoCloseable {
             Supplier<Brokers> brokers)
             throws IOException {
         ClusterNetwork network = new ClusterNetwork(settings, clusterId, brokers);
-        if (settings.controllerListener() != null) {
+        if (settings.polls()) {
+            checkLogin("of the controllers", settings.controllerLogin());
+            checkLogin(settings.interBrokerListener(), settings.interBrokerLogin());
+        } else if (settings.controllerListener() != null) {
             try {
                 network.listen(settings.controllerListener(), security.apply(REQUEST_BYTES_MAX));
             } catch (IOException | ConfigFault e) {
@@ -127,9 +130,9 @@ public final class ClusterNetwork implements AutoCloseable {
         return channel;
     }
 
-    /** The advertised "host:port" of the controller listener, or "" if none is open. */
+    /** Where other nodes send their messages: the advertised "host:port" of the controller listener, a mailbox, or "" if they cannot. */
     public String controllerAddress() {
-        return controllerAddress;
+        return channel.ownMailbox().orElse(controllerAddress);
     }
 
     /**
@@ -163,7 +166,7 @@ public final class ClusterNetwork implements AutoCloseable {
         return response;
     }
 
-    /** The handler of NodeMessages on a broker's listeners. */
+    /** The handler of NodeMessages and PollNodeMessages on a broker's listeners. */
     public static CompletionStage<ApiMessage> refuseNodeMessages(Request request, Session session) {
         return completedFuture(ErrorResponses.of(
                 request,

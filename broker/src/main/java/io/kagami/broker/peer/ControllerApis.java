@@ -9,17 +9,18 @@ import io.kagami.broker.peer.ControllerChannel.Kind;
 import io.kagami.protocol.ApiVersionsAnswer;
 import io.kagami.protocol.MirrorMessages.NodeMessagesRequest;
 import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
+import io.kagami.protocol.MirrorMessages.PollNodeMessagesRequest;
+import io.kagami.protocol.MirrorMessages.PollNodeMessagesResponse;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Request;
-import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
@@ -41,14 +42,14 @@ final class ControllerApis {
 
     private final PeerSettings settings;
     private final Supplier<String> clusterId;
-    private final BiConsumer<Kind, byte[]> receiver;
+    private final NettyControllerChannel channel;
     private final AtomicReference<BiFunction<Request, Session, CompletionStage<ApiMessage>>> admin =
             new AtomicReference<>();
 
-    ControllerApis(PeerSettings settings, Supplier<String> clusterId, BiConsumer<Kind, byte[]> receiver) {
+    ControllerApis(PeerSettings settings, Supplier<String> clusterId, NettyControllerChannel channel) {
         this.settings = settings;
         this.clusterId = clusterId;
-        this.receiver = receiver;
+        this.channel = channel;
     }
 
     void serve(BiFunction<Request, Session, CompletionStage<ApiMessage>> handler) {
@@ -59,6 +60,11 @@ final class ControllerApis {
         short key = request.api().key();
         if (request.body() instanceof PrivateMessage message && message.body() instanceof NodeMessagesRequest body) {
             return completedFuture(PrivateMessages.response(PrivateApi.NODE_MESSAGES, deliver(body, session)));
+        }
+        if (request.body() instanceof PrivateMessage message
+                && message.body() instanceof PollNodeMessagesRequest body) {
+            return poll(body, session)
+                    .thenApply(response -> PrivateMessages.response(PrivateApi.POLL_NODE_MESSAGES, response));
         }
         if (request.body() instanceof ApiVersionsRequestData body) {
             ApiVersionsResponseData versions =
@@ -82,34 +88,53 @@ final class ControllerApis {
 
     private static boolean isServed(short key) {
         return key == PrivateApi.NODE_MESSAGES.key()
+                || key == PrivateApi.POLL_NODE_MESSAGES.key()
                 || key == ApiKeys.API_VERSIONS.id
                 || SASL.contains(key)
                 || ADMIN.contains(key);
     }
 
     private NodeMessagesResponse deliver(NodeMessagesRequest request, Session session) {
+        String own = clusterId.get();
+        return refusal(session, request.clusterId(), own).orElseGet(() -> {
+            Optional<Kind> kind = Kind.of(request.kind());
+            if (kind.isEmpty()) {
+                return new NodeMessagesResponse(
+                        Errors.INVALID_REQUEST.code(),
+                        "message kind " + request.kind() + " is unknown; upgrade node " + settings.nodeId(),
+                        own);
+            }
+            request.messages().forEach(message -> channel.deliver(kind.get(), Utils.toArray(message)));
+            return new NodeMessagesResponse(Errors.NONE.code(), null, own);
+        });
+    }
+
+    private CompletionStage<PollNodeMessagesResponse> poll(PollNodeMessagesRequest request, Session session) {
+        Optional<NodeMessagesResponse> refusal = refusal(session, request.clusterId(), clusterId.get());
+        if (refusal.isPresent()) {
+            return completedFuture(new PollNodeMessagesResponse(
+                    refusal.get().errorCode(), refusal.get().errorMessage(), List.of()));
+        }
+        if (!Mailboxes.isAddress(request.mailbox())) {
+            return completedFuture(new PollNodeMessagesResponse(
+                    Errors.INVALID_REQUEST.code(), "the mailbox name is invalid", List.of()));
+        }
+        return channel.mailboxes()
+                .poll(request.mailbox(), request.maxWaitMs())
+                .thenApply(messages -> new PollNodeMessagesResponse(Errors.NONE.code(), null, messages));
+    }
+
+    private Optional<NodeMessagesResponse> refusal(Session session, String sendersCluster, String ownCluster) {
         if (!isAuthorized(session)) {
-            return new NodeMessagesResponse(
+            return Optional.of(new NodeMessagesResponse(
                     Errors.CLUSTER_AUTHORIZATION_FAILED.code(),
                     Printable.of(session.principal()) + " needs CLUSTER_ACTION on the cluster; add this principal to"
                             + " super.users on every node",
-                    null);
+                    null));
         }
-        String own = clusterId.get();
-        if (own != null && request.clusterId() != null && !own.equals(request.clusterId())) {
-            return new NodeMessagesResponse(Errors.INCONSISTENT_CLUSTER_ID.code(), null, own);
-        }
-        Optional<Kind> kind = Arrays.stream(Kind.values())
-                .filter(each -> each.code() == request.kind())
-                .findFirst();
-        if (kind.isEmpty()) {
-            return new NodeMessagesResponse(
-                    Errors.INVALID_REQUEST.code(),
-                    "message kind " + request.kind() + " is unknown; upgrade node " + settings.nodeId(),
-                    own);
-        }
-        request.messages().forEach(message -> receiver.accept(kind.get(), Utils.toArray(message)));
-        return new NodeMessagesResponse(Errors.NONE.code(), null, own);
+        return ownCluster != null && sendersCluster != null && !ownCluster.equals(sendersCluster)
+                ? Optional.of(new NodeMessagesResponse(Errors.INCONSISTENT_CLUSTER_ID.code(), null, ownCluster))
+                : Optional.empty();
     }
 
     /** Before the ACLs are loaded, allow.everyone.if.no.acl.found would admit every user, so only super users pass, as in Kafka. */

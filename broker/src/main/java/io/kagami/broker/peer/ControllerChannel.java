@@ -1,10 +1,11 @@
 package io.kagami.broker.peer;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** One-way messages between the controller listeners of the nodes. An address is an advertised "host:port". Thread-safe; nothing blocks. */
+/** One-way messages between the controller listeners of the nodes. An address is an advertised "host:port", or the mailbox of a broker that has no such listener. Thread-safe; nothing blocks. */
 public interface ControllerChannel {
     /** 8 MiB of payload, with room for the sender's own header. */
     int MESSAGE_BYTES_MAX = (8 << 20) + (64 << 10);
@@ -24,6 +25,11 @@ public interface ControllerChannel {
 
         short code() {
             return code;
+        }
+
+        /** Empty for a kind of a later release. */
+        static Optional<Kind> of(short code) {
+            return Arrays.stream(values()).filter(kind -> kind.code == code).findFirst();
         }
     }
 

@@ -3,6 +3,7 @@ package io.kagami.broker.peer;
 import io.kagami.broker.peer.ControllerChannel.Kind;
 import io.kagami.broker.peer.PeerProblems.Problem;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorMessages.NodeMessage;
 import io.kagami.protocol.MirrorMessages.NodeMessagesRequest;
 import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
 import io.kagami.protocol.Printable;
@@ -16,10 +17,7 @@ import io.kagami.protocol.client.NettyConnection;
 import io.kagami.protocol.client.Reply;
 import io.netty.channel.EventLoop;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -30,13 +28,6 @@ import org.apache.kafka.common.protocol.Errors;
  * failure drops the queue: Raft and heartbeats repeat what still matters.
  */
 final class MessageSender {
-    private static final int QUEUED_MAX = 4096;
-    private static final int QUEUED_BYTES_MAX = 32 << 20;
-    private static final int BATCH_MESSAGES_MAX = 256;
-
-    /** A larger message is sent alone. */
-    private static final int BATCH_BYTES_MAX = 1 << 20;
-
     private static final long BACKOFF_MS_MIN = 25;
     private static final long BACKOFF_MS_MAX = 250;
 
@@ -48,8 +39,7 @@ final class MessageSender {
     private final PeerProblems problems;
 
     // Guarded by this.
-    private final Queue<byte[]> queue = new ArrayDeque<>();
-    private int queuedBytes;
+    private final MessageQueue queue = new MessageQueue();
     /** Whether the event loop will look at the queue again without being told. */
     private boolean active;
 
@@ -74,11 +64,7 @@ final class MessageSender {
 
     /** From any thread. */
     synchronized void offer(byte[] message) {
-        if (queue.size() >= QUEUED_MAX || queuedBytes + message.length > QUEUED_BYTES_MAX) {
-            return;
-        }
-        queue.add(message);
-        queuedBytes += message.length;
+        queue.offer(new NodeMessage(kind.code(), ByteBuffer.wrap(message)));
         if (!active) {
             active = true;
             loop.execute(this::advance);
@@ -91,21 +77,11 @@ final class MessageSender {
     }
 
     private synchronized List<ByteBuffer> takeBatch() {
-        List<ByteBuffer> batch = new ArrayList<>();
-        int bytes = 0;
-        do {
-            bytes += queue.peek().length;
-            batch.add(ByteBuffer.wrap(queue.remove()));
-        } while (!queue.isEmpty()
-                && batch.size() < BATCH_MESSAGES_MAX
-                && bytes + queue.peek().length <= BATCH_BYTES_MAX);
-        queuedBytes -= bytes;
-        return batch;
+        return queue.takeBatch().stream().map(NodeMessage::bytes).toList();
     }
 
     private synchronized void dropQueue() {
         queue.clear();
-        queuedBytes = 0;
     }
 
     private void advance() {

@@ -1,11 +1,14 @@
 package io.kagami.broker.peer;
 
 import io.kagami.broker.peer.PeerProblems.Problem;
+import io.kagami.protocol.MirrorMessages.NodeMessage;
+import io.kagami.protocol.MirrorMessages.PollNodeMessagesRequest;
 import io.kagami.protocol.client.AdvertisedHosts;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.HostPort;
 import io.kagami.protocol.client.NettyConnection;
 import io.kagami.protocol.platform.Platform;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -16,11 +19,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.utils.Utils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Routes outgoing messages to one {@link MessageSender} per address and kind, and incoming ones to their receivers. */
+/** Routes outgoing messages to one {@link MessageSender} per address and kind, or to a mailbox, and incoming ones to their receivers. */
 final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NettyControllerChannel.class);
 
@@ -41,20 +46,31 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
     private final Map<Route, MessageSender> senders = new ConcurrentHashMap<>();
     private final Map<Kind, Consumer<byte[]>> receivers = new ConcurrentHashMap<>();
 
+    private final Mailboxes mailboxes = new Mailboxes(loops::get);
+
+    /** Null unless this node polls for its messages. */
+    private final String ownMailbox;
+
+    private final ClientOptions pollOptions;
+    private final PeerProblems pollProblems = new PeerProblems(Platform::nanoTime);
+    private final Map<String, MailboxPoller> pollers = new ConcurrentHashMap<>();
+
     NettyControllerChannel(PeerSettings settings, Supplier<String> clusterId) {
         this.clusterId = clusterId;
-        this.options = options(settings, TIMEOUT);
-        this.requestOptions = options(settings, REQUEST_TIMEOUT);
+        this.options = options(settings, TIMEOUT, RESPONSE_BYTES_MAX);
+        this.requestOptions = options(settings, REQUEST_TIMEOUT, RESPONSE_BYTES_MAX);
+        this.pollOptions = options(settings, TIMEOUT, MESSAGE_BYTES_MAX + RESPONSE_BYTES_MAX);
+        this.ownMailbox = settings.polls() ? Mailboxes.newAddress() : null;
     }
 
-    private static ClientOptions options(PeerSettings settings, Duration requestTimeout) {
+    private static ClientOptions options(PeerSettings settings, Duration requestTimeout, int responseBytesMax) {
         return new ClientOptions(
                 List.of(),
                 "kagami-node-" + settings.nodeId(),
                 requestTimeout,
                 TIMEOUT,
                 -1,
-                RESPONSE_BYTES_MAX,
+                responseBytesMax,
                 IDLE,
                 AdvertisedHosts.ANY,
                 settings.controllerLogin(),
@@ -68,6 +84,13 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
                     "a message of " + message.length + " bytes exceeds the limit of " + MESSAGE_BYTES_MAX);
         }
         try {
+            if (Mailboxes.isAddress(address)) {
+                mailboxes.offer(address, new NodeMessage(kind.code(), ByteBuffer.wrap(message)));
+                return;
+            }
+            if (ownMailbox != null && kind == Kind.RAFT) {
+                pollers.computeIfAbsent(address, this::newPoller).keepPolling();
+            }
             senders.computeIfAbsent(
                             new Route(address, kind),
                             route -> new MessageSender(
@@ -76,6 +99,24 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
         } catch (RejectedExecutionException e) {
             LOG.debug("Dropping a {} message to {}: this node is shutting down", kind, address);
         }
+    }
+
+    private MailboxPoller newPoller(String address) {
+        return new MailboxPoller(
+                address,
+                pollOptions,
+                loops.get().next(),
+                () -> new PollNodeMessagesRequest(clusterId.get(), ownMailbox, Mailboxes.WAIT_MS_MAX),
+                message -> Kind.of(message.kind()).ifPresent(kind -> deliver(kind, Utils.toArray(message.bytes()))),
+                pollProblems);
+    }
+
+    Optional<String> ownMailbox() {
+        return Optional.ofNullable(ownMailbox);
+    }
+
+    Mailboxes mailboxes() {
+        return mailboxes;
     }
 
     /** Opens a connection for this one request, which may wait for a commit. */
@@ -113,7 +154,8 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
 
     @Override
     public List<String> problems() {
-        return problems.all();
+        return Stream.concat(problems.all().stream(), pollProblems.all().stream())
+                .toList();
     }
 
     @Override

@@ -25,4 +25,9 @@ public record PeerSettings(
         ClientSecurity interBrokerLogin,
         Optional<Authorizer> authorizer,
         int fetchWaitMaxMs,
-        int batchBytesMax) {}
+        int batchBytesMax) {
+    /** Whether this is a broker without a controller listener, which fetches its messages from the other nodes. */
+    boolean polls() {
+        return !standalone && controllerListener == null;
+    }
+}

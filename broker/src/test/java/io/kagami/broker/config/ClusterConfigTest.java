@@ -124,7 +124,6 @@ class ClusterConfigTest {
                         + AUTHORIZER + " | listener.name.controller.ssl.client.auth=required",
                 "listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://192.0.2.1:2; listener.security.protocol.map=CONTROLLER:SSL; "
                         + AUTHORIZER + "; ssl.client.auth=requested | allow.plaintext=true",
-                "listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://:2 | set advertised.listeners",
                 "listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.1:1 | two listeners use",
                 "listeners=SSL://127.0.0.1:1,CONTROLLER://127.0.0.1:2 | no known security protocol",
                 "listener.security.protocol.map=CONTROLLER:SASL_SSL; sasl.enabled.mechanisms=SCRAM-SHA-256 | cannot use SCRAM",

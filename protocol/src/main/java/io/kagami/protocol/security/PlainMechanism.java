@@ -25,8 +25,9 @@ final class PlainMechanism implements ServerMechanism {
                     .forEach(option -> passwords.put(option.substring(USER_PREFIX.length()), jaas.option(option)));
         }
         if (passwords.isEmpty()) {
-            throw new SecurityFault("PLAIN has no users; set listener.name.LISTENER.plain.sasl.jaas.config to: "
-                    + JaasEntry.PLAIN + " required user_NAME=\"PASSWORD\"; A separate JAAS file is not read");
+            throw new SecurityFault(
+                    "PLAIN has no users; set listener.name.LISTENER.plain.sasl.jaas.config to: " + JaasEntry.PLAIN
+                            + " required user_NAME=\"PASSWORD\"; Or name a JAAS file with a KafkaServer section in KAGAMI_JVM_OPTS=-Djava.security.auth.login.config=FILE");
         }
     }
 

@@ -5,11 +5,15 @@ import io.kagami.raft.RaftConfig;
 import io.kagami.raft.core.Member;
 import io.kagami.raft.core.Membership;
 import io.kagami.raft.wire.Message;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Probes other nodes while this node knows no leader, and explains why it knows none. */
 public final class Discovery {
@@ -17,12 +21,17 @@ public final class Discovery {
     private static final long CONFLICT_SHOWN_MS = 5000;
     private static final int REPORTED_ADDRESSES_MAX = 64;
 
+    private record Unfounded(Node node, long heardMs) {}
+
     private final RaftConfig config;
     private final long session;
     private final Links links;
     private final LongSupplier clockMs;
     /** Addresses of leaders and voters that other nodes have named, oldest first. */
     private final Set<String> reported = new LinkedHashSet<>();
+
+    /** By node ID, the nodes that have responded that they belong to no group . */
+    private final Map<Integer, Unfounded> unfounded = new TreeMap<>();
 
     private long probeAtMs;
     private String conflict = "";
@@ -54,7 +63,11 @@ public final class Discovery {
         addresses.forEach(address -> links.send(address, new Message.Probe(session, now)));
     }
 
-    public void receive(Message.Status status) {
+    public void receive(Node sender, Message.Status status) {
+        unfounded.remove(sender.id());
+        if (status.founders() == null && unfounded.size() < REPORTED_ADDRESSES_MAX) {
+            unfounded.put(sender.id(), new Unfounded(sender, clockMs.getAsLong()));
+        }
         if (status.applied() != null) {
             status.applied().voters().forEach(voter -> remember(voter.node().address()));
         }
@@ -80,8 +93,7 @@ public final class Discovery {
             return "This node has no controller listener, so the metadata quorum cannot reach it. Set controller.listener.names.";
         }
         if (membership == null) {
-            return "No member of a metadata quorum responds at " + configuredAddresses()
-                    + ". Start the controllers, or correct controller.quorum.bootstrap.servers.";
+            return joinProblem();
         }
         List<Node> voters = membership.voters().stream().map(Member::node).toList();
         List<Node> silent = voters.stream().filter(node -> !links.live(node)).toList();
@@ -94,6 +106,35 @@ public final class Discovery {
                                 + " directory was emptied or rolled back cannot vote until the others have a leader. If a"
                                 + " majority of the voters is lost permanently, stop the remaining nodes and run"
                                 + " kagami storage recover on one of them.");
+    }
+
+    private String joinProblem() {
+        if (configuredAddresses().isEmpty()) {
+            return "This node belongs to no cluster and knows no other controller. Set controller.quorum.voters to found a cluster, or controller.quorum.bootstrap.servers to join one.";
+        }
+        List<Node> empty = unfounded.values().stream()
+                .filter(each -> clockMs.getAsLong() - each.heardMs() < CONFLICT_SHOWN_MS)
+                .map(Unfounded::node)
+                .toList();
+        if (empty.isEmpty()) {
+            return "No member of a metadata quorum responds at " + configuredAddresses()
+                    + ". Start the controllers, or correct controller.quorum.bootstrap.servers.";
+        }
+        String cause = "No cluster has been initialized on " + names(empty) + ". ";
+        Set<String> silent = configuredAddresses();
+        silent.remove(config.self().address());
+        if (empty.size() < silent.size()) {
+            return cause + "The other controllers of " + silent
+                    + " do not respond; start them. A new cluster needs controller.quorum.voters on each controller.";
+        }
+        String voters = Stream.concat(empty.stream(), Stream.of(config.self()).filter(self -> config.voterRole()))
+                .sorted(Comparator.comparingInt(Node::id))
+                .map(node -> node.id() + "@" + node.address())
+                .distinct()
+                .collect(Collectors.joining(","));
+        return cause
+                + "A new cluster needs the same controller.quorum.voters on each controller, such as controller.quorum.voters="
+                + voters + ". If these nodes had a cluster, restore their metadata directories instead.";
     }
 
     /** An observer stores only the founders, which may all have been removed since, so it needs a configured address. */

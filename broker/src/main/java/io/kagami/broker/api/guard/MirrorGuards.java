@@ -71,7 +71,8 @@ final class MirrorGuards {
                 Guard.single(DESCRIBE, CLUSTER_MIRROR, MirrorTopicsRequest.class, MirrorTopicsRequest::mirror);
             case PLAN_CLUSTER_MIRROR -> MirrorGuards::plan;
             case LIST_CLUSTER_MIRRORS -> Guard.IN_HANDLER;
-            case NODE_MESSAGES -> Guard.OPEN; // refused on all listeners but the controller listener, which checks it
+            case NODE_MESSAGES, POLL_NODE_MESSAGES ->
+                Guard.OPEN; // refused on all listeners but the controller listener, which checks it
             case DESCRIBE_CLUSTER_MIRRORS -> MirrorGuards::describe;
             case READ_MIRROR_LEDGER -> MirrorGuards::readLedger;
             case READ_MIRROR_STATES, WRITE_MIRROR_STATES, READ_MIRROR_OFFSETS, BUMP_LEADER_EPOCHS, NODE_CALLS ->

@@ -104,6 +104,7 @@ public final class MirrorAudit implements Handler {
                         READ_MIRROR_STATES,
                         READ_MIRROR_OFFSETS,
                         NODE_MESSAGES,
+                        POLL_NODE_MESSAGES,
                         NODE_CALLS,
                         BUMP_LEADER_EPOCHS -> null;
             };
