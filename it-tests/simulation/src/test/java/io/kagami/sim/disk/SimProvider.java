@@ -248,9 +248,10 @@ final class SimProvider extends FileSystemProvider {
         throw new UnsupportedOperationException();
     }
 
+    /** This file system has no symbolic links. */
     @Override
     public boolean isSameFile(Path one, Path other) {
-        throw new UnsupportedOperationException();
+        return one.toAbsolutePath().normalize().equals(other.toAbsolutePath().normalize());
     }
 
     @Override
