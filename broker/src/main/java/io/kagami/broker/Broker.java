@@ -27,6 +27,7 @@ import io.kagami.broker.cluster.QuorumHealth;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.config.DynamicBrokerConfig;
 import io.kagami.broker.config.ListenerSecurityConfig;
+import io.kagami.broker.config.MetricsConfig;
 import io.kagami.broker.config.PeerConfig;
 import io.kagami.broker.config.StatusPageAccess;
 import io.kagami.broker.coordinator.OffsetsTopic;
@@ -354,10 +355,21 @@ public final class Broker implements AutoCloseable {
                             () -> Platform.nanoTime() / 1_000_000));
             ScrapeServer scrape =
                     begun("metrics", new ScrapeServer(exposition::text, this::missing, this::troubles, page));
-            bound.metrics(scrape.start(
-                    server.io(),
-                    config.metricsListener().host(),
-                    config.metricsListener().port()));
+            try {
+                bound.metrics(scrape.start(
+                        server.io(),
+                        config.metricsListener().host(),
+                        config.metricsListener().port()));
+            } catch (IOException e) {
+                if (MetricsConfig.isListenerSet(config)) {
+                    throw e;
+                }
+                // Kafka's files for several nodes on one machine do not know this port.
+                LOG.warn(
+                        "{}. This node serves no metrics and no health checks until metrics.listener names a free port",
+                        e.getMessage());
+                return;
+            }
             page.startSampling(server.io(), bound.metrics().getAddress());
         }
     }

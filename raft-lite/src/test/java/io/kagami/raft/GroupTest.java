@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Founding, observers, proposals and voter changes as a user sees them, each on a simulated cluster. */
@@ -79,6 +80,26 @@ class GroupTest {
                 assertThat(host.quorum().problem()).contains(text);
                 assertThat(host.disk.list()).isEmpty();
             });
+        });
+    }
+
+    @Test
+    void controllersThatOnlyJoinEachOtherNameTheVotersToSet() {
+        List<Host> hosts = Stream.of(1, 2, 3)
+                .map(id -> cluster.add(node -> RaftConfig.joining(node, List.of(address(1), address(2), address(3)))))
+                .toList();
+        hosts.get(0).start();
+        hosts.get(1).start();
+        cluster.run(1000);
+        assertThat(hosts.get(0).quorum().problem())
+                .contains("controller.quorum.voters")
+                .doesNotContain("voters=");
+        hosts.get(2).start();
+        cluster.run(1000);
+        assertThat(hosts).allSatisfy(host -> {
+            assertThat(host.quorum().problem())
+                    .contains("controller.quorum.voters=1@node1:9093,2@node2:9093,3@node3:9093");
+            assertThat(host.disk.list()).isEmpty();
         });
     }
 

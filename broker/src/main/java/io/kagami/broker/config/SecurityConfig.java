@@ -26,7 +26,8 @@ public record SecurityConfig(
         int failedLoginDelayMs,
         Path auditLog) {
     private static final String STANDARD_AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
-    private static final String ZOOKEEPER_AUTHORIZER = "kafka.security.authorizer.AclAuthorizer";
+    private static final Set<String> ZOOKEEPER_AUTHORIZERS =
+            Set.of("kafka.security.authorizer.AclAuthorizer", "kafka.security.auth.SimpleAclAuthorizer");
 
     public static SecurityConfig of(BrokerConfig config) {
         UnaryOperator<String> file =
@@ -97,7 +98,7 @@ public record SecurityConfig(
         if (key == BrokerKey.AUTHORIZER
                 && authorizer
                 && !value.equals(STANDARD_AUTHORIZER)
-                && !value.equals(ZOOKEEPER_AUTHORIZER)) {
+                && !ZOOKEEPER_AUTHORIZERS.contains(value)) {
             return Optional.of(
                     "is not supported, and ignoring it would weaken security: Kagami runs no authorizer plug-ins. Use "
                             + STANDARD_AUTHORIZER);

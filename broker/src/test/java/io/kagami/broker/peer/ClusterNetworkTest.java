@@ -13,11 +13,17 @@ import io.kagami.broker.core.cluster.ClusterRecord.QuotasChanged;
 import io.kagami.broker.core.cluster.QuotaEntity;
 import io.kagami.broker.net.ConnectionLimits;
 import io.kagami.broker.peer.ControllerChannel.Kind;
+import io.kagami.protocol.MirrorMessages.PollNodeMessagesRequest;
+import io.kagami.protocol.MirrorMessages.PollNodeMessagesResponse;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.PrivateMessage;
+import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.HostPort;
 import io.kagami.protocol.client.NettyConnection;
+import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.security.ScramCredentials;
 import io.kagami.protocol.security.SecurityFault;
 import io.micrometer.core.instrument.Counter;
@@ -48,6 +54,7 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -434,5 +441,53 @@ class ClusterNetworkTest {
         assertThatThrownBy(() -> node(5, noLogin, joining))
                 .isInstanceOf(ConfigFault.class)
                 .hasMessageContainingAll("cannot log in to other nodes", "username");
+    }
+
+    private TestNode pollingNode(TestNode controller, String... settings) throws IOException {
+        return node(
+                8,
+                String.join("\n", settings),
+                "process.roles=broker",
+                "listeners=BROKER://127.0.0.1:0",
+                "controller.quorum.bootstrap.servers=" + controller.address());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PLAINTEXT", "SSL", "SASL_SSL"})
+    void aBrokerWithoutAControllerListenerReceivesFromTheNodesThatItContacts(String protocol) throws IOException {
+        String settings = protocol.equals("PLAINTEXT") ? "" : secured(protocol);
+        TestNode controller = node(1, settings);
+        TestNode broker = pollingNode(controller, settings);
+        await(() -> {
+            broker.send(controller.address(), "request");
+            controller.send(broker.address(), "response");
+            return controller.received.contains("request") && broker.received.contains("response");
+        });
+        AtomicInteger largest = new AtomicInteger();
+        broker.channel().receive(Kind.HUNG_DISKS, message -> largest.set(message.length));
+        controller.channel().send(broker.address(), Kind.HUNG_DISKS, new byte[ControllerChannel.MESSAGE_BYTES_MAX]);
+        await(() -> largest.get() == ControllerChannel.MESSAGE_BYTES_MAX);
+        assertThat(broker.channel().problems()).isEmpty();
+        assertThat(controller.channel().problems()).isEmpty();
+    }
+
+    private Errors errorOfPoll(TestNode node, String clusterId, String mailbox) {
+        try (Connection connection = client(node.address());
+                Reply reply = connection
+                        .send(PrivateMessages.request(
+                                PrivateApi.POLL_NODE_MESSAGES, new PollNodeMessagesRequest(clusterId, mailbox, 0)))
+                        .join()) {
+            return Errors.forCode(((PollNodeMessagesResponse) ((PrivateMessage) reply.body()).body()).errorCode());
+        }
+    }
+
+    @Test
+    void onlyANodeOfTheClusterPollsAMailbox() throws IOException {
+        TestNode open = node(1);
+        String mailbox = Mailboxes.newAddress();
+        assertThat(errorOfPoll(open, "c", mailbox)).isEqualTo(Errors.NONE);
+        assertThat(errorOfPoll(open, "other", mailbox)).isEqualTo(Errors.INCONSISTENT_CLUSTER_ID);
+        assertThat(errorOfPoll(open, "c", mailbox.repeat(10))).isEqualTo(Errors.INVALID_REQUEST);
+        assertThat(errorOfPoll(node(2, AUTHORIZER), "c", mailbox)).isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED);
     }
 }
