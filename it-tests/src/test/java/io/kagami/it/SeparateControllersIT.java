@@ -80,6 +80,8 @@ class SeparateControllersIT {
             }
             cluster.assertReplicasIdentical();
             assertThat(cluster.voters()).containsOnlyKeys(CONTROLLERS);
+            BROKERS.forEach(id -> cluster.node(id).sigterm());
+            CONTROLLERS.forEach(id -> cluster.node(id).kill9());
             for (int id : cluster.ids()) {
                 assertThat(Canary.findIn(cluster.node(id).log())).isEmpty();
             }

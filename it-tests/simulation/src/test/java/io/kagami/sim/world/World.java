@@ -108,6 +108,9 @@ public final class World {
                 .map(node -> node.id() + "@" + node.address(Node.CONTROLLER_PORT))
                 .collect(Collectors.joining(","));
         for (Node node : nodes) {
+            // Of the brokers that are no voters, every second one has no controller listener and polls for its
+            // messages.
+            boolean polls = node.id() > voters && (node.id() - voters) % 2 == 0;
             node.settings().putAll(SETTINGS);
             node.settings()
                     .putAll(Map.of(
@@ -116,8 +119,8 @@ public final class World {
                             "process.roles",
                             node.id() <= voters ? "broker,controller" : "broker",
                             "listeners",
-                            "PLAINTEXT://" + node.address(Node.PORT) + ",CONTROLLER://"
-                                    + node.address(Node.CONTROLLER_PORT),
+                            "PLAINTEXT://" + node.address(Node.PORT)
+                                    + (polls ? "" : ",CONTROLLER://" + node.address(Node.CONTROLLER_PORT)),
                             "controller.quorum.voters",
                             quorum,
                             "log.dirs",
