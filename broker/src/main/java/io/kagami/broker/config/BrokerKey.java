@@ -67,7 +67,7 @@ enum BrokerKey {
             "",
             any(ConfigDef.Type.LIST),
             Update.READ_ONLY,
-            "Name of the listener for metadata traffic between nodes. Every node of a multi-node cluster needs one. Of several names, only the first is opened."),
+            "Name of the listener for metadata traffic between nodes. Every controller of a multi-node cluster has it in listeners; a broker may omit it there. Of several names, only the first is opened."),
     INTER_BROKER_LISTENER(
             "inter.broker.listener.name",
             "",
@@ -163,7 +163,7 @@ enum BrokerKey {
             "",
             any(ConfigDef.Type.LIST),
             Update.READ_ONLY,
-            "Addresses returned to clients in metadata. Defaults to listeners."),
+            "Addresses returned to clients in metadata. Defaults to listeners. An empty host stands for the name of this machine."),
     SECURITY_MAP(
             "listener.security.protocol.map",
             "",
@@ -224,7 +224,7 @@ enum BrokerKey {
             "",
             any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
-            "Directory of the metadata log. Defaults to cluster_metadata in the first log directory."),
+            "Directory of the metadata log. Defaults to cluster_metadata in the first log directory. If it names a log directory, cluster_metadata in that one is used."),
     RECOVERY_THREADS(
             "num.recovery.threads.per.data.dir",
             "2",
@@ -524,7 +524,7 @@ enum BrokerKey {
             "http://127.0.0.1:9464",
             any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
-            "HTTP address of /metrics, /health and the status page. An empty value disables them; port 0 selects a free port."),
+            "HTTP address of /metrics, /health and the status page. An empty value disables them; port 0 selects a free port. If the default port is in use, the node starts without them and logs a warning."),
     METRICS_PER_PARTITION(
             "metrics.per.partition.enable",
             "false",

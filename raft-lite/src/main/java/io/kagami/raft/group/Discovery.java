@@ -30,7 +30,7 @@ public final class Discovery {
     /** Addresses of leaders and voters that other nodes have named, oldest first. */
     private final Set<String> reported = new LinkedHashSet<>();
 
-    /** By node ID, the nodes that have responded that they belong to no group . */
+    /** By node ID, the nodes that have responded that they belong to no group. */
     private final Map<Integer, Unfounded> unfounded = new TreeMap<>();
 
     private long probeAtMs;
