@@ -40,6 +40,7 @@ import io.kagami.broker.disk.DiskLoop;
 import io.kagami.broker.hang.DiskHang;
 import io.kagami.broker.hang.DiskWatchLoop;
 import io.kagami.broker.hang.HungDisks;
+import io.kagami.broker.metrics.CatchUp;
 import io.kagami.broker.metrics.ClusterHealth;
 import io.kagami.broker.metrics.ClusterMeters;
 import io.kagami.broker.metrics.Meters;
@@ -353,8 +354,15 @@ public final class Broker implements AutoCloseable {
                             new PageSource(),
                             clock,
                             () -> Platform.nanoTime() / 1_000_000));
-            ScrapeServer scrape =
-                    begun("metrics", new ScrapeServer(exposition::text, this::missing, this::troubles, page));
+            CatchUp catchUp = new CatchUp(config.nodeId());
+            ScrapeServer scrape = begun(
+                    "metrics",
+                    new ScrapeServer(
+                            exposition::text,
+                            this::missing,
+                            () -> catchUp.missing(cluster.image(), QuorumHealth.of(cluster)),
+                            this::troubles,
+                            page));
             try {
                 bound.metrics(scrape.start(
                         server.io(),

@@ -59,7 +59,7 @@ public final class ClusterHealth {
         return troubles;
     }
 
-    private static void add(List<String> troubles, String kind, List<String> names) {
+    static void add(List<String> troubles, String kind, List<String> names) {
         if (!names.isEmpty()) {
             List<String> shown = names.stream().sorted().limit(NAMES_MAX).toList();
             int others = names.size() - shown.size();

@@ -39,7 +39,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The read-only HTTP listener: {@code /metrics}, {@code /health/live}, {@code /health/ready} and the status page. It shares the event loops of
+ * The read-only HTTP listener: {@code /metrics}, the {@code /health} routes and the status page. It shares the event loops of
  * clients for I/O only. Scrapes and readiness probes each have a thread, so that a slow scrape does not fail a probe.
  */
 public final class ScrapeServer implements AutoCloseable {
@@ -64,6 +64,7 @@ public final class ScrapeServer implements AutoCloseable {
 
     private final Supplier<String> metrics;
     private final Supplier<List<String>> missing;
+    private final Supplier<List<String>> behind;
     private final Supplier<List<String>> troubles;
     private final Page page;
     private final ScrapeLoop scrapes = new ScrapeLoop("metrics-scrape");
@@ -75,12 +76,18 @@ public final class ScrapeServer implements AutoCloseable {
     /**
      * @param metrics in Prometheus' text format
      * @param missing what is still missing for being ready; empty = ready
+     * @param behind what a ready node has yet to catch up on
      * @param troubles what is wrong although clients are served, a line each
      */
     public ScrapeServer(
-            Supplier<String> metrics, Supplier<List<String>> missing, Supplier<List<String>> troubles, Page page) {
+            Supplier<String> metrics,
+            Supplier<List<String>> missing,
+            Supplier<List<String>> behind,
+            Supplier<List<String>> troubles,
+            Page page) {
         this.metrics = metrics;
         this.missing = missing;
+        this.behind = behind;
         this.troubles = troubles;
         this.page = page;
     }
@@ -139,7 +146,9 @@ public final class ScrapeServer implements AutoCloseable {
             case "/metrics" -> sharedScrape();
             case "/health/live" -> immediately(HttpResponseStatus.OK, "live\n");
             case "/health/ready" -> probes.submit(this::readiness);
-            default -> immediately(HttpResponseStatus.NOT_FOUND, "/metrics, /health/live, /health/ready\n");
+            case "/health/caught-up" -> probes.submit(this::caughtUp);
+            default ->
+                immediately(HttpResponseStatus.NOT_FOUND, "/metrics, /health/live, /health/ready, /health/caught-up\n");
         };
     }
 
@@ -168,12 +177,23 @@ public final class ScrapeServer implements AutoCloseable {
     private HttpReply readiness() {
         List<String> reasons = missing.get();
         if (!reasons.isEmpty()) {
-            return HttpReply.text(
-                    HttpResponseStatus.SERVICE_UNAVAILABLE, "not ready: " + String.join("; ", reasons) + "\n");
+            return unavailable("not ready", reasons);
         }
         StringBuilder body = new StringBuilder("ready\n");
         troubles.get().forEach(each -> body.append("but ").append(each).append('\n'));
         return HttpReply.text(HttpResponseStatus.OK, body.toString());
+    }
+
+    private HttpReply caughtUp() {
+        List<String> starting = missing.get();
+        List<String> reasons = starting.isEmpty() ? behind.get() : starting;
+        return reasons.isEmpty()
+                ? HttpReply.text(HttpResponseStatus.OK, "caught up\n")
+                : unavailable("not caught up", reasons);
+    }
+
+    private static HttpReply unavailable(String state, List<String> reasons) {
+        return HttpReply.text(HttpResponseStatus.SERVICE_UNAVAILABLE, state + ": " + String.join("; ", reasons) + "\n");
     }
 
     private static HttpReply failed(Request request, Throwable failure) {

@@ -3,7 +3,9 @@ package io.kagami.broker.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.cluster.Placement;
+import io.kagami.broker.cluster.QuorumHealth;
 import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.core.cluster.Brokers;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange;
@@ -15,6 +17,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -85,6 +88,61 @@ class ClusterMetersTest {
                         "raft.leader", 1,
                         "raft.voters", 1));
         assertThat(ClusterHealth.troubles(cluster.image(), "")).isEmpty();
+    }
+
+    /** Node 1 restarts and leaves the ISRs. */
+    private void restart() {
+        long epoch = cluster.image().brokers().epoch(1);
+        change(new ReplicationChange.BrokerFenced(1, epoch));
+        change(new ReplicationChange.BrokerUnfenced(1, epoch));
+    }
+
+    private List<String> missing(CatchUp catchUp) {
+        return catchUp.missing(cluster.image(), QuorumHealth.of(cluster));
+    }
+
+    @Test
+    void aNodeHasCaughtUpOnceItsReplicasWereInSync() {
+        join(2);
+        Uuid topic = create("t", 1, 2, 1);
+        restart();
+        CatchUp catchUp = new CatchUp(1);
+        assertThat(missing(catchUp)).singleElement().asString().endsWith("t-0");
+
+        Brokers brokers = cluster.image().brokers();
+        change(new ReplicationChange.IsrsChanged(
+                2,
+                brokers.epoch(2),
+                List.of(new ReplicationChange.IsrChange(
+                        new PartitionId(topic, 0),
+                        cluster.image().topics().get("t").partition(0).partitionEpoch(),
+                        Map.of(1, brokers.epoch(1), 2, brokers.epoch(2))))));
+        assertThat(missing(catchUp)).isEmpty();
+
+        restart();
+        assertThat(missing(catchUp)).as("after falling behind again").isEmpty();
+        assertThat(missing(new CatchUp(1))).hasSize(1);
+    }
+
+    @Test
+    void catchingUpWaitsForNoReassignmentAndNoLeaderlessPartition() {
+        join(2);
+        join(3);
+        PartitionId moving = new PartitionId(create("moving", 1, 2), 0);
+        change(new ReplicationChange.PartitionsReassigned(
+                List.of(new ReplicationChange.Reassignment(moving, List.of(2, 1)))));
+        create("leaderless", 1, 3, 1);
+        change(new ReplicationChange.BrokerFenced(1, cluster.image().brokers().epoch(1)));
+        change(new ReplicationChange.BrokerFenced(3, cluster.image().brokers().epoch(3)));
+        assertThat(gauges()).containsEntry("offline.partitions", 1);
+        assertThat(missing(new CatchUp(1))).isEmpty();
+    }
+
+    @Test
+    void aNodeThatCannotVoteYetHasNotCaughtUp() {
+        QuorumHealth replacing = new QuorumHealth(3, new TreeSet<>(List.of(1)), new TreeSet<>(), 2);
+        assertThat(new CatchUp(1).missing(cluster.image(), replacing)).hasSize(1);
+        assertThat(new CatchUp(2).missing(cluster.image(), replacing)).isEmpty();
     }
 
     @Test

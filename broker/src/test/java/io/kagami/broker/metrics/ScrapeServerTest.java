@@ -39,6 +39,7 @@ class ScrapeServerTest {
         server = new ScrapeServer(
                 () -> metrics.get(),
                 List::of,
+                () -> List.of("orders-0 is behind"),
                 () -> List.of("a disk is full"),
                 (listener, host) -> CompletableFuture.completedFuture(
                         HttpReply.text(HttpResponseStatus.OK, listener.getHostAddress() + " as " + host)));
@@ -82,6 +83,7 @@ class ScrapeServerTest {
         "GET /metrics?x=1, 200, größe 1",
         "GET /health/live, 200, live",
         "GET /health/ready, 200, but a disk is full",
+        "GET /health/caught-up, 503, orders-0 is behind",
         "GET /nothing, 404, /health/ready",
         "GET /%zz, 400, not an HTTP request",
         "POST /, 405, only GET"
