@@ -1,0 +1,7 @@
+apiVersion: v2
+name: kagami
+description: A cluster of Kagami, a Kafka-compatible broker that mirrors another cluster with its offsets
+type: application
+version: 0.1.0
+appVersion: 0.1.0-SNAPSHOT
+kubeVersion: ">=1.25.0-0"

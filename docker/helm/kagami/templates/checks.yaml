@@ -1,0 +1,33 @@
+{{- /* The rules that values.schema.json cannot state with a remedy. */ -}}
+{{- $faults := list -}}
+{{- with .Values -}}
+{{- if not .image.repository -}}
+  {{- $faults = append $faults "image.repository is not set. Build docker/Dockerfile, push the image, and name it there." -}}
+{{- end -}}
+{{- if .plaintext -}}
+  {{- if or .tls.secretName .sasl.secretName -}}
+    {{- $faults = append $faults "plaintext=true would ignore tls.secretName and sasl.secretName. Remove one or the other." -}}
+  {{- end -}}
+{{- else -}}
+  {{- range $key, $content := dict "tls" "tls.crt, tls.key and ca.crt" "sasl" "node-password and admin-password" "mirrorKey" "mirror-secrets.key" -}}
+    {{- if not (get $.Values $key).secretName -}}
+      {{- $faults = append $faults (printf "%s.secretName is not set. Name a Secret with %s, or choose plaintext=true." $key $content) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- if and .external.addresses (ne (len .external.addresses) (int .replicas)) -}}
+  {{- $faults = append $faults (printf "external.addresses has %d entries. List one for each of the %d replicas." (len .external.addresses) (int .replicas)) -}}
+{{- end -}}
+{{- if ne (len (uniq (values .ports | toStrings))) (len .ports) -}}
+  {{- $faults = append $faults "ports has the same number twice. Give each listener its own." -}}
+{{- end -}}
+{{- $fixed := include "kagami.fixedConfig" (list $ 0) | fromYaml -}}
+{{- range $key, $_ := .config -}}
+  {{- if or (hasKey $fixed $key) (has $key (list "broker.id" "log.dir")) -}}
+    {{- $faults = append $faults (printf "config sets %s, which the chart derives from its other values. Remove it from config." $key) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+{{- if $faults -}}
+  {{- fail (printf "\n%s" (join "\n" $faults)) -}}
+{{- end -}}
