@@ -98,7 +98,7 @@ final class MessageSender {
     }
 
     private CompletableFuture<Void> connect() {
-        return NettyConnection.connect(options, HostPort.parse(address, -1), loop)
+        return NettyConnection.connectFollowingName(options, HostPort.parse(address, -1), loop)
                 .thenAcceptAsync(opened -> connection = opened, loop)
                 // Delivering at once makes a peer that hangs up after the handshake a failure with a backoff.
                 .thenComposeAsync(connected -> deliver(), loop);

@@ -289,7 +289,8 @@ final class Connecting {
     }
 
     private void finish(Attempt attempt, ApiRanges ranges) {
-        if (!result.complete(new NettyConnection(node, options, attempt.channel, attempt.handler, ranges))) {
+        if (!result.complete(
+                new NettyConnection(node, attempt.address, options, attempt.channel, attempt.handler, ranges))) {
             attempt.handler.close("connected too late", null);
         }
     }

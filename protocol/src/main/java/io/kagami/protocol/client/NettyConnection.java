@@ -6,6 +6,8 @@ import io.kagami.protocol.codec.PartWritable;
 import io.kagami.protocol.codec.Parts;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -21,15 +23,25 @@ public final class NettyConnection implements Connection {
     /** Requests sent and not yet answered; more are refused rather than queued. */
     public static final int IN_FLIGHT_MAX = 1_000;
 
+    private static final long NAME_CHECK_MS = 5_000;
+
     private final Node node;
+    private final InetAddress address;
     private final ClientOptions options;
     private final Channel channel;
     private final ClientHandler handler;
     private final ApiRanges ranges;
     private final AtomicInteger nextCorrelation = new AtomicInteger(1);
 
-    NettyConnection(Node node, ClientOptions options, Channel channel, ClientHandler handler, ApiRanges ranges) {
+    NettyConnection(
+            Node node,
+            InetAddress address,
+            ClientOptions options,
+            Channel channel,
+            ClientHandler handler,
+            ApiRanges ranges) {
         this.node = node;
+        this.address = address;
         this.options = options;
         this.channel = channel;
         this.handler = handler;
@@ -42,6 +54,23 @@ public final class NettyConnection implements Connection {
      */
     public static CompletableFuture<NettyConnection> connect(ClientOptions options, Node node, EventLoopGroup group) {
         return new Connecting(options, node, group, new HostAddresses()).start();
+    }
+
+    /** As {@link #connect}, for a peer that can move: the connection is closed when the host name leads to another address. */
+    public static CompletableFuture<NettyConnection> connectFollowingName(
+            ClientOptions options, Node node, EventLoopGroup group) {
+        if (NetUtil.isValidIpV4Address(node.host()) || NetUtil.isValidIpV6Address(node.host())) {
+            return connect(options, node, group);
+        }
+        return connect(options, node, group).thenApply(connection -> {
+            new NameWatch(connection, options, connection.channel.eventLoop(), new HostAddresses(), NAME_CHECK_MS)
+                    .schedule();
+            return connection;
+        });
+    }
+
+    InetAddress address() {
+        return address;
     }
 
     @Override
@@ -102,7 +131,11 @@ public final class NettyConnection implements Connection {
 
     @Override
     public void close() {
-        handler.release("closed locally");
+        close("closed locally");
+    }
+
+    void close(String reason) {
+        handler.release(reason);
     }
 
     /** Whether this side closed the connection while it was healthy. */

@@ -35,11 +35,16 @@ final class FakeBroker implements AutoCloseable {
     }
 
     static FakeBroker start(EventLoopGroup group, int port, Map<Short, Function<Request, ApiMessage>> answers) {
+        return start(group, "127.0.0.1", port, answers);
+    }
+
+    static FakeBroker start(
+            EventLoopGroup group, String host, int port, Map<Short, Function<Request, ApiMessage>> answers) {
         Map<Short, Function<Request, ApiMessage>> all = new ConcurrentHashMap<>(answers);
         all.putIfAbsent(
                 ApiTable.API_VERSIONS,
                 request -> ApiVersionsAnswer.build(request.version(), (ApiVersionsRequestData) request.body(), "c", 1));
-        Channel listener = bind(group, port, channel -> channel.pipeline()
+        Channel listener = bind(group, host, port, channel -> channel.pipeline()
                 .addLast(new FrameDecoder(1 << 20), new ServerCodec(), new Answering(request -> {
                     Function<Request, ApiMessage> answer = all.get(request.api().key());
                     ApiMessage body = answer == null ? null : answer.apply(request);
@@ -52,7 +57,7 @@ final class FakeBroker implements AutoCloseable {
 
     /** Each frame that arrives goes to the function, which writes what it likes, as it likes. */
     static FakeBroker raw(EventLoopGroup group, java.util.function.BiConsumer<ChannelHandlerContext, ByteBuf> onFrame) {
-        return new FakeBroker(bind(group, 0, channel -> channel.pipeline()
+        return new FakeBroker(bind(group, "127.0.0.1", 0, channel -> channel.pipeline()
                 .addLast(new FrameDecoder(1 << 20), new ChannelInboundHandlerAdapter() {
                     @Override
                     public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -66,7 +71,8 @@ final class FakeBroker implements AutoCloseable {
                 })));
     }
 
-    private static Channel bind(EventLoopGroup group, int port, java.util.function.Consumer<Channel> pipeline) {
+    private static Channel bind(
+            EventLoopGroup group, String host, int port, java.util.function.Consumer<Channel> pipeline) {
         return new ServerBootstrap()
                 .group(group)
                 .channel(io.kagami.protocol.Transports.serverChannel())
@@ -76,7 +82,7 @@ final class FakeBroker implements AutoCloseable {
                         pipeline.accept(channel);
                     }
                 })
-                .bind("127.0.0.1", port)
+                .bind(host, port)
                 .syncUninterruptibly()
                 .channel();
     }
