@@ -1,13 +1,16 @@
 package io.kagami.it.security;
 
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Supplier;
 
 /** A TCP port on 127.0.0.1 that is silent until {@link #forwardTo} connects it to another local port. */
 public final class Relay implements AutoCloseable {
@@ -20,12 +23,23 @@ public final class Relay implements AutoCloseable {
     }
 
     public void forwardTo(int port) {
+        forwardTo(() -> new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+    }
+
+    /** Asks for the address at each connection. A refusal reaches the client as a closed connection. */
+    public void forwardTo(Supplier<InetSocketAddress> address) {
         threads.submit(() -> {
             while (!server.isClosed()) {
                 Socket client = server.accept();
                 sockets.add(client);
-                Socket target = new Socket(InetAddress.getLoopbackAddress(), port);
+                Socket target = new Socket();
                 sockets.add(target);
+                try {
+                    target.connect(address.get());
+                } catch (ConnectException refused) {
+                    client.close();
+                    continue;
+                }
                 threads.submit(() -> copy(client, target));
                 threads.submit(() -> copy(target, client));
             }
