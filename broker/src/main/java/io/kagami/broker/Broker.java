@@ -12,6 +12,7 @@ import io.kagami.broker.api.admin.QuorumHandler;
 import io.kagami.broker.api.coordinators.GroupApis;
 import io.kagami.broker.api.fetch.FetchHandler;
 import io.kagami.broker.api.fetch.OffsetsHandler;
+import io.kagami.broker.api.fetch.RackAwareReader;
 import io.kagami.broker.api.guard.GuardedApis;
 import io.kagami.broker.api.guard.InterBrokerApis;
 import io.kagami.broker.api.mirrors.HungDiskHandler;
@@ -418,7 +419,13 @@ public final class Broker implements AutoCloseable {
                         bound.advertised(listener).host(),
                         bound.advertised(listener).port()),
                 () -> Instant.ofEpochMilli(clocks.awakeMs()),
-                member.leaderThrottle());
+                member.leaderThrottle(),
+                new RackAwareReader(
+                        partitions,
+                        config.rackAwareReplicaSelector(),
+                        config.nodeId(),
+                        config.cluster().fetchWaitMaxMs(),
+                        registry));
         cluster.listen(fetch::follow);
         OffsetsHandler offsets = new OffsetsHandler(partitions, inflatedBytesMax);
 

@@ -36,6 +36,7 @@ final class ClusterMember implements AutoCloseable {
     private final ReplicationLoop loop;
     private final ReplicationThrottle leaderThrottle;
     private final ReplicationThrottle followerThrottle;
+    private final boolean servesConsumers;
     private long brokerEpoch;
 
     /** Starts the controller's timers, and touches no log directory. */
@@ -52,6 +53,8 @@ final class ClusterMember implements AutoCloseable {
         }
         this.cluster = cluster;
         this.nowMs = nowMs;
+        this.servesConsumers =
+                config.rackAwareReplicaSelector() && config.cluster().rack() != null;
         this.files = new ReplicationFiles(config.metadataDir());
         this.leaderThrottle = new ReplicationThrottle(
                 "leader.replication.throttled.replicas", config.nodeId(), cluster::image, nowMs);
@@ -99,7 +102,7 @@ final class ClusterMember implements AutoCloseable {
 
     /** Starts to replicate, and blocks until the node is unfenced. */
     void serve(PartitionTable partitions, BooleanSupplier diskHangs) {
-        loop.serve(partitions, followerThrottle, diskHangs).join();
+        loop.serve(partitions, followerThrottle, servesConsumers, diskHangs).join();
     }
 
     void checkpoint(PartitionTable partitions) {

@@ -23,6 +23,7 @@ import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPartitions.Reset;
 import io.kagami.mirror.ports.LocalPartitions.Result;
+import io.kagami.protocol.platform.Platform;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -612,7 +613,9 @@ final class LocalPartition implements Replica {
         Runnable cancel = among.add(offset, wake);
         PartitionLog current = log;
         // A change between the caller's read and its registration must not be missed.
-        boolean gone = deleted || current == null || current.offline() || role.tenure() == NOT_LEADER;
+        boolean serves = role.tenure() != NOT_LEADER
+                || (among == waiters && role.lease().isHeld(leaderEpoch, Platform.nanoTime()));
+        boolean gone = deleted || current == null || current.offline() || !serves;
         long reached = gone ? Long.MAX_VALUE : limit.applyAsLong(current.view());
         if (reached > offset) {
             among.passed(reached);

@@ -7,6 +7,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.Failure;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
 import io.kagami.broker.core.replication.CompactionGuard;
 import io.kagami.broker.core.replication.FollowerFetch;
+import io.kagami.broker.core.replication.ReadLease;
 import io.kagami.broker.core.replication.ReplicaState;
 import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.log.LogView;
@@ -44,6 +45,7 @@ public final class ReplicaRole {
     private final PriorityQueue<Write> writes = new PriorityQueue<>(1, Comparator.comparingLong(Write::endOffset));
     private final List<Deletion> deletions = new ArrayList<>();
     private final AtomicReference<Failure> unreported = new AtomicReference<>();
+    private final ReadLease lease = new ReadLease();
     private ReplicaState state;
     private CompactionGuard guard = new CompactionGuard();
     private volatile PartitionImage image;
@@ -61,6 +63,10 @@ public final class ReplicaRole {
 
     public PartitionImage image() {
         return image;
+    }
+
+    public ReadLease lease() {
+        return lease;
     }
 
     int minIsr() {
@@ -91,6 +97,12 @@ public final class ReplicaRole {
     /** See {@link ReplicaState#apart}. */
     synchronized List<Integer> apart(boolean inSyncOnly) {
         return state == null ? List.of() : state.apart(inSyncOnly);
+    }
+
+    /** See {@link ReplicaState#followerServes}. */
+    public synchronized boolean followerServes(int replica, long offset, long recentMs) {
+        return state != null
+                && state.followerServes(replica, offset, node.nowMs().getAsLong(), recentMs);
     }
 
     synchronized boolean watermarksAreCurrent() {
@@ -161,10 +173,15 @@ public final class ReplicaRole {
         update(replica -> {
             replica.appended(view.endOffset(), view.lastStableOffset());
             replica.onLeaderWatermark(leaderHighWatermark);
+            lease.confirm(
+                    image.leaderEpoch(),
+                    leaderHighWatermark,
+                    replica.watermarks().high());
         });
     }
 
     void replaced(LogView view) {
+        lease.revoke();
         update(replica -> replica.replaced(view.startOffset(), view.endOffset(), view.lastStableOffset()));
     }
 

@@ -5,11 +5,16 @@ import io.kagami.broker.peer.Peers;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 
-/** What the fetchers of a broker share. */
+/**
+ * What the fetchers of a broker share.
+ *
+ * @param servesConsumers whether this broker's followers do
+ */
 record FetcherContext(
         int self,
         long brokerEpoch,
         ClusterConfig config,
+        boolean servesConsumers,
         Peers peers,
         ReplicationThrottle throttle,
         LongSupplier nowMs,

@@ -1,6 +1,7 @@
 package io.kagami.broker.replication;
 
 import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.replication.ReadLease;
 import io.kagami.broker.partition.LeaderResponse;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.Replica;
@@ -11,6 +12,7 @@ import io.kagami.mirror.core.FetchSession.Slot;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.records.RecordBatches;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -53,6 +55,9 @@ final class ReplicaFetcher {
     /** A replica, and the leader epoch in which it follows this leader. */
     record Assignment(Replica replica, int leaderEpoch) {}
 
+    /** What tells the leader which consumers a replica can serve. */
+    private record Offer(long startOffset, long highWatermark) {}
+
     private final int leader;
     private final FetcherContext context;
     private final FetchSession<PartitionId> session = new FetchSession<>();
@@ -60,6 +65,9 @@ final class ReplicaFetcher {
     private final Map<PartitionId, Long> waiting = new HashMap<>();
 
     private final Map<PartitionId, Long> backoffsMs = new HashMap<>();
+    /** As last sent; empty unless this broker's followers serve consumers. */
+    private final Map<PartitionId, Offer> offers = new HashMap<>();
+
     private Map<PartitionId, Assignment> assigned = Map.of();
     private Connection connection;
     /** Whether a connection attempt, a request, its appends or a reconnect delay is in progress. */
@@ -79,6 +87,7 @@ final class ReplicaFetcher {
             session.remove(id);
             waiting.remove(id);
             backoffsMs.remove(id);
+            offers.remove(id);
         });
         next.forEach((id, assignment) -> {
             if (!assignment.equals(assigned.get(id))) {
@@ -106,6 +115,7 @@ final class ReplicaFetcher {
             context.peers().connect(leader).whenComplete(this::onConnected);
             return;
         }
+        resendChangedOffers();
         long waitMs = admitWaiting();
         if (session.isEmpty()) {
             if (!timerSet) {
@@ -116,7 +126,31 @@ final class ReplicaFetcher {
         }
         busy = true;
         Plan<PartitionId> plan = session.next();
-        connection.send(request(plan, (int) waitMs)).whenComplete((reply, failure) -> onResponse(plan, reply, failure));
+        long sentNanos = Platform.nanoTime();
+        connection
+                .send(request(plan, (int) waitMs))
+                .whenComplete((reply, failure) -> onResponse(plan, sentNanos, reply, failure));
+    }
+
+    /** Retention and failed reads change an offer without a response of the leader. */
+    private void resendChangedOffers() {
+        offers.forEach((id, sent) -> {
+            Assignment assignment = assigned.get(id);
+            if (session.slot(id) != null
+                    && (assignment.replica().mode() == Mode.OFFLINE || !sent.equals(offer(assignment)))) {
+                position(id);
+            }
+        });
+    }
+
+    /** A replica that is not settled ignores responses, so it must not ask for an immediate one. */
+    private Offer offer(Assignment assignment) {
+        Replica replica = assignment.replica();
+        return new Offer(
+                replica.view().startOffset(),
+                context.servesConsumers() && replica.settled()
+                        ? replica.role().lease().offer(assignment.leaderEpoch(), Platform.nanoTime())
+                        : ReadLease.NO_OFFER);
     }
 
     private synchronized void onConnected(Connection opened, Throwable failure) {
@@ -208,13 +242,7 @@ final class ReplicaFetcher {
         plan.toSend().forEach((id, slot) -> topics.computeIfAbsent(
                         id.topicId(), topicId -> new FetchTopic().setTopicId(topicId))
                 .partitions()
-                .add(new FetchPartition()
-                        .setPartition(id.partition())
-                        .setCurrentLeaderEpoch(slot.leaderEpoch())
-                        .setFetchOffset(slot.offset())
-                        .setLastFetchedEpoch(slot.lastEpoch())
-                        .setLogStartOffset(assigned.get(id).replica().view().startOffset())
-                        .setPartitionMaxBytes(slot.bytesMax())));
+                .add(partition(id, slot)));
         return new FetchRequestData()
                 .setReplicaState(new FetchRequestData.ReplicaState()
                         .setReplicaId(context.self())
@@ -230,7 +258,22 @@ final class ReplicaFetcher {
                         .toList());
     }
 
-    private synchronized void onResponse(Plan<PartitionId> plan, Reply reply, Throwable failure) {
+    private FetchPartition partition(PartitionId id, Slot slot) {
+        Offer offer = offer(assigned.get(id));
+        if (context.servesConsumers()) {
+            offers.put(id, offer);
+        }
+        return new FetchPartition()
+                .setPartition(id.partition())
+                .setCurrentLeaderEpoch(slot.leaderEpoch())
+                .setFetchOffset(slot.offset())
+                .setLastFetchedEpoch(slot.lastEpoch())
+                .setLogStartOffset(offer.startOffset())
+                .setHighWatermark(offer.highWatermark())
+                .setPartitionMaxBytes(slot.bytesMax());
+    }
+
+    private synchronized void onResponse(Plan<PartitionId> plan, long sentNanos, Reply reply, Throwable failure) {
         if (failure != null) {
             reconnect(Causes.of(failure).getMessage());
             return;
@@ -252,6 +295,10 @@ final class ReplicaFetcher {
             LOG.info("Fetching from broker {} again", leader);
         }
         session.onAnswer(response.sessionId());
+        List<ReadLease> leases = offers.keySet().stream()
+                .filter(id -> session.asked(id, plan.number()) != null)
+                .map(id -> assigned.get(id).replica().role().lease())
+                .toList();
         List<CompletableFuture<?>> appends = new ArrayList<>();
         for (FetchableTopicResponse topic : response.responses()) {
             for (PartitionData data : topic.partitions()) {
@@ -262,6 +309,8 @@ final class ReplicaFetcher {
                 }
             }
         }
+        // Only now, when the errors have revoked theirs.
+        leases.forEach(lease -> lease.renew(sentNanos, context.config().fetchWaitMaxMs()));
         CompletableFuture.allOf(appends.toArray(CompletableFuture<?>[]::new)).whenComplete((done, bug) -> {
             reply.close();
             if (bug != null) {
@@ -274,6 +323,10 @@ final class ReplicaFetcher {
     private CompletableFuture<?> apply(PartitionId id, Slot asked, PartitionData data) {
         Assignment assignment = assigned.get(id);
         Errors error = Errors.forCode(data.errorCode());
+        if (context.servesConsumers()
+                && (error != Errors.NONE || data.divergingEpoch().epoch() >= 0)) {
+            assignment.replica().role().lease().revoke();
+        }
         if (error != Errors.NONE && error != Errors.OFFSET_OUT_OF_RANGE) {
             backOff(id, error.message());
             return CompletableFuture.completedFuture(null);

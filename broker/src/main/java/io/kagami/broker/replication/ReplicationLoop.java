@@ -108,7 +108,10 @@ public final class ReplicationLoop implements AutoCloseable {
 
     /** Starts to replicate. The stage completes when the node is unfenced for the first time. Call it once requests are served. */
     public CompletableFuture<Void> serve(
-            PartitionTable table, ReplicationThrottle followerThrottle, BooleanSupplier diskHangs) {
+            PartitionTable table,
+            ReplicationThrottle followerThrottle,
+            boolean servesConsumers,
+            BooleanSupplier diskHangs) {
         schedule(
                 () -> {
                     partitions = table;
@@ -117,6 +120,7 @@ public final class ReplicationLoop implements AutoCloseable {
                             cluster.nodeId(),
                             brokerEpoch,
                             config,
+                            servesConsumers,
                             network.peers(),
                             followerThrottle,
                             nowMs,

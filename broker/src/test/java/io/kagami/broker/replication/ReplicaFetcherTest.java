@@ -80,7 +80,14 @@ class ReplicaFetcherTest {
         return new ReplicaFetcher(
                 1,
                 new FetcherContext(
-                        2, 1, CONFIG, peers, ReplicationThrottle.NONE, () -> 0, (task, delayMs) -> timers.add(task)));
+                        2,
+                        1,
+                        CONFIG,
+                        false,
+                        peers,
+                        ReplicationThrottle.NONE,
+                        () -> 0,
+                        (task, delayMs) -> timers.add(task)));
     }
 
     @Test

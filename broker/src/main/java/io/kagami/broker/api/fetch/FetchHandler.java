@@ -6,6 +6,7 @@ import io.kagami.broker.api.fetch.FetchSessions.Turn;
 import io.kagami.broker.api.fetch.FetchSessions.Wanted;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicChange;
+import io.kagami.broker.core.replication.ReadLease;
 import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
@@ -14,7 +15,6 @@ import io.kagami.broker.partition.Replica;
 import io.kagami.broker.replication.ReplicationThrottle;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.acl.AclResource;
-import io.kagami.protocol.codec.SliceRecords;
 import io.kagami.protocol.platform.Platform;
 import io.netty.util.Timeout;
 import io.netty.util.Timer;
@@ -48,7 +48,7 @@ import org.apache.kafka.common.protocol.Errors;
  * and lists aborted transactions. An error of any partition, or enough bytes, answers at once; else the answer waits for an append or
  * for the client's time. Records leave as ranges of the segment files.
  *
- * <p>Consumers read up to the high watermark, and only from the leader. Followers read up to the log end. Batches are never converted to an
+ * <p>Consumers read up to the high watermark, from the leader unless {@link RackAwareReader} applies. Followers read up to the log end. Batches are never converted to an
  * older format.
  */
 public final class FetchHandler implements Handler {
@@ -57,11 +57,16 @@ public final class FetchHandler implements Handler {
     private static final short REPLICA_STATE_FROM = 15;
     /** A waiting fetch looks this often whether its connection still exists. */
     private static final long LOOK_MS = 30_000;
+    /** Nothing announces that a follower's lease has run out, so a fetch that waits there looks this often. */
+    private static final long FOLLOWER_LOOK_MS = 500;
 
     /** Where this broker can be reached by the clients of a listener. */
     public record Here(int nodeId, String host, int port) {}
 
     private final FetchReader reader;
+    /** Null if all consumers read from the leader. */
+    private final RackAwareReader rackAware;
+
     private final ReplicationThrottle throttle;
     private final FetchSessions sessions;
     private final Timer timer;
@@ -84,7 +89,7 @@ public final class FetchHandler implements Handler {
             int sessionSlots,
             Function<String, Here> here,
             InstantSource clock) {
-        this(partitions, timer, bytesMax, sessionSlots, here, clock, ReplicationThrottle.NONE);
+        this(partitions, timer, bytesMax, sessionSlots, here, clock, ReplicationThrottle.NONE, null);
     }
 
     public FetchHandler(
@@ -94,7 +99,9 @@ public final class FetchHandler implements Handler {
             int sessionSlots,
             Function<String, Here> here,
             InstantSource clock,
-            ReplicationThrottle throttle) {
+            ReplicationThrottle throttle,
+            RackAwareReader rackAware) {
+        this.rackAware = rackAware;
         this.throttle = throttle;
         this.reader = new FetchReader(partitions);
         this.sessions =
@@ -167,6 +174,8 @@ public final class FetchHandler implements Handler {
         private final Session session;
         /** Null for a consumer. */
         private final FollowerReader follower;
+        /** Null unless it is a consumer whose rack counts. */
+        private final RackAwareReader.Client inRack;
 
         private final IntPredicate quota;
         private final boolean committed;
@@ -183,6 +192,9 @@ public final class FetchHandler implements Handler {
             this.session = session;
             this.quota = session.fetchQuota();
             this.committed = body.isolationLevel() == READ_COMMITTED;
+            this.inRack = follower == null && rackAware != null && rackAware.appliesTo(body.rackId())
+                    ? new RackAwareReader.Client(body.rackId(), session.listener(), committed)
+                    : null;
             this.limit = Math.max(0, Math.min(body.maxBytes(), bytesMax));
             this.bytesMin = Math.min(body.minBytes(), limit);
             this.deadlineMs = clock.millis() + Math.max(0, body.maxWaitMs());
@@ -196,12 +208,10 @@ public final class FetchHandler implements Handler {
             boolean enough = turn.partitions().isEmpty();
             for (Wanted wanted : turn.partitions()) {
                 int left = (int) Math.max(0, Math.min(wanted.bytesMax(), limit - bytes));
-                Found each = follower == null
-                        ? reader.read(wanted, readable, committed, left, bytes == 0)
-                        : follower.read(wanted, round == null, left, bytes == 0);
+                Found each = read(wanted, readable, left, bytes == 0);
                 found.add(each);
                 bytes += each.bytes();
-                enough |= each.atOnce();
+                enough |= each.atOnce() || (follower != null && wanted.lacksHighWatermark(each.data()));
             }
             long leftMs = deadlineMs - clock.millis();
             boolean over = leftMs <= 0 || session.closed() || stopping.get();
@@ -209,16 +219,29 @@ public final class FetchHandler implements Handler {
                 if (bytes > 0 && !quota.test((int) bytes)) {
                     found.forEach(each -> withholdRecords(each.data()));
                 }
+                if (inRack != null) {
+                    rackAware.onSent(found);
+                }
                 finish(found);
                 return;
             }
-            found.forEach(each -> release(each.data()));
+            found.forEach(each -> FetchReader.release(each.data()));
             round = new Round();
-            round.begin(found, Math.min(leftMs, LOOK_MS));
+            boolean onFollower = inRack != null && found.stream().anyMatch(Found::onFollower);
+            round.begin(found, Math.min(leftMs, onFollower ? FOLLOWER_LOOK_MS : LOOK_MS));
             parked.add(this);
             if (stopping.get()) {
                 wake();
             }
+        }
+
+        private Found read(Wanted wanted, Predicate<String> readable, int bytesMax, boolean atLeastOne) {
+            if (follower != null) {
+                return follower.read(wanted, round == null, bytesMax, atLeastOne);
+            }
+            return inRack == null
+                    ? reader.read(wanted, readable, committed, bytesMax, atLeastOne)
+                    : rackAware.read(wanted, inRack, readable, bytesMax, atLeastOne);
         }
 
         void wake() {
@@ -270,8 +293,13 @@ public final class FetchHandler implements Handler {
 
             void begin(List<Found> found, long ms) {
                 timeout = timer.newTimeout(ignored -> wake(), ms, TimeUnit.MILLISECONDS);
-                for (Found each : found) {
+                for (int i = 0; i < found.size(); i++) {
+                    Found each = found.get(i);
                     Partition partition = each.partition();
+                    long known = turn.partitions().get(i).highWatermark();
+                    if (follower != null && known != ReadLease.NO_OFFER) {
+                        cancels.add(partition.onChange(known, this::wake));
+                    }
                     cancels.add(
                             follower != null && partition instanceof Replica replica
                                     ? replica.onAppend(each.end(), this::wake)
@@ -307,16 +335,10 @@ public final class FetchHandler implements Handler {
 
     /** This precedes the update of the fetch session, so the partition keeps its place in the session's order. */
     private static void withholdRecords(PartitionData data) {
-        release(data);
+        FetchReader.release(data);
         data.setRecords(FetchReader.empty());
         if (data.abortedTransactions() != null) {
             data.setAbortedTransactions(List.of());
-        }
-    }
-
-    private static void release(PartitionData data) {
-        if (data.records() instanceof SliceRecords slice) {
-            slice.release();
         }
     }
 

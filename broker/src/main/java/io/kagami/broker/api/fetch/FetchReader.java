@@ -48,7 +48,12 @@ final class FetchReader {
         /** Answers without waiting. */
         boolean atOnce() {
             return data.errorCode() != Errors.NONE.code()
-                    || data.divergingEpoch().epoch() >= 0;
+                    || data.divergingEpoch().epoch() >= 0
+                    || data.preferredReadReplica() >= 0;
+        }
+
+        boolean onFollower() {
+            return partition != null && partition.tenure() == Partition.NOT_LEADER;
         }
     }
 
@@ -56,6 +61,12 @@ final class FetchReader {
 
     static SliceRecords empty() {
         return EMPTY;
+    }
+
+    static void release(PartitionData data) {
+        if (data.records() instanceof SliceRecords slice) {
+            slice.release();
+        }
     }
 
     FetchReader(Partitions partitions) {
@@ -83,7 +94,11 @@ final class FetchReader {
             unknown.data().setAbortedTransactions(List.of());
             return unknown;
         }
-        Partition partition = found.get();
+        return read(wanted, found.get(), committed, bytesMax, atLeastOne);
+    }
+
+    /** Of a replica that the client may read. */
+    static Found read(Wanted wanted, Partition partition, boolean committed, int bytesMax, boolean atLeastOne) {
         if (!partition.readable()) {
             return failed(wanted, partition, Errors.KAFKA_STORAGE_ERROR);
         }

@@ -43,11 +43,23 @@ final class FetchSessions {
         }
     }
 
-    /** What a client wants of one partition. Only a follower gives its log start offset. */
+    /** What a client wants of one partition. Only a follower gives its log start offset and its high watermark. */
     record Wanted(
-            Named key, long offset, int bytesMax, int currentLeaderEpoch, int lastFetchedEpoch, long startOffset) {
+            Named key,
+            long offset,
+            int bytesMax,
+            int currentLeaderEpoch,
+            int lastFetchedEpoch,
+            long startOffset,
+            long highWatermark) {
         Wanted withKey(Named equal) {
-            return new Wanted(equal, offset, bytesMax, currentLeaderEpoch, lastFetchedEpoch, startOffset);
+            return new Wanted(
+                    equal, offset, bytesMax, currentLeaderEpoch, lastFetchedEpoch, startOffset, highWatermark);
+        }
+
+        /** Whether a follower that serves consumers is waiting for this high watermark. */
+        boolean lacksHighWatermark(PartitionData response) {
+            return highWatermark < response.highWatermark();
         }
     }
 
@@ -199,7 +211,8 @@ final class FetchSessions {
                                 each.partitionMaxBytes(),
                                 each.currentLeaderEpoch(),
                                 each.lastFetchedEpoch(),
-                                each.logStartOffset()));
+                                each.logStartOffset(),
+                                each.highWatermark()));
             }
         }
         return all;
@@ -300,6 +313,8 @@ final class FetchSessions {
                     || answer.highWatermark() != cached.highWatermark
                     || answer.logStartOffset() != cached.logStartOffset
                     || missedLogStart(session, wanted, answer)
+                    || wanted.lacksHighWatermark(answer)
+                    || answer.preferredReadReplica() >= 0
                     || answer.divergingEpoch().epoch() >= 0) {
                 news.put(wanted, answer);
                 remember(cached, answer);

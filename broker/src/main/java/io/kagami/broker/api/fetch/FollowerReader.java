@@ -4,6 +4,7 @@ import io.kagami.broker.api.fetch.FetchReader.Found;
 import io.kagami.broker.api.fetch.FetchSessions.Wanted;
 import io.kagami.broker.core.replication.Divergence;
 import io.kagami.broker.core.replication.FollowerFetch;
+import io.kagami.broker.core.replication.ReadLease;
 import io.kagami.broker.partition.LeaderResponse;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Replica;
@@ -98,8 +99,13 @@ final class FollowerReader {
         Optional<EpochEnd> diverging = offset < view.startOffset()
                 ? Optional.empty()
                 : Divergence.find(view, offset, wanted.lastFetchedEpoch());
-        FollowerFetch fetch =
-                new FollowerFetch(follower, brokerEpoch, wanted.currentLeaderEpoch(), offset, wanted.startOffset());
+        FollowerFetch fetch = new FollowerFetch(
+                follower,
+                brokerEpoch,
+                wanted.currentLeaderEpoch(),
+                offset,
+                wanted.startOffset(),
+                ReadLease.isServing(wanted.highWatermark()));
         Optional<LogSlice> slice = Optional.empty();
         if (diverging.isPresent()) {
             data.setDivergingEpoch(new EpochEndOffset()

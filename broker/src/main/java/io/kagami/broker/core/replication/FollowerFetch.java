@@ -4,5 +4,7 @@ package io.kagami.broker.core.replication;
  * A follower's fetch of one partition, which acknowledges everything below its offset.
  *
  * @param startOffset the follower's log start offset
+ * @param serving whether the follower serves consumers; see {@link ReadLease}
  */
-public record FollowerFetch(int replica, long brokerEpoch, int leaderEpoch, long offset, long startOffset) {}
+public record FollowerFetch(
+        int replica, long brokerEpoch, int leaderEpoch, long offset, long startOffset, boolean serving) {}

@@ -7,6 +7,7 @@ final class FollowerProgress {
     private long endOffset = UNKNOWN;
     private long startOffset = UNKNOWN;
     private long brokerEpoch = UNKNOWN;
+    private boolean serving;
     private long caughtUpMs;
     private long lastFetchMs;
     private long leaderEndAtLastFetch = Long.MAX_VALUE;
@@ -23,6 +24,7 @@ final class FollowerProgress {
         brokerEpoch = fetch.brokerEpoch();
         endOffset = fetch.offset();
         startOffset = fetch.startOffset();
+        serving = fetch.serving();
         // Under constant writes a follower is never at the end, but it keeps up if it has all that existed at its
         // previous fetch.
         if (endOffset >= leaderEnd) {
@@ -44,6 +46,10 @@ final class FollowerProgress {
 
     long brokerEpoch() {
         return brokerEpoch;
+    }
+
+    boolean serves(long offset, long nowMs, long recentMs) {
+        return serving && nowMs - lastFetchMs <= recentMs && startOffset <= offset && offset <= endOffset;
     }
 
     boolean lags(long nowMs, long lagMaxMs) {

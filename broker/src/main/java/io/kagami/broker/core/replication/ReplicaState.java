@@ -124,6 +124,12 @@ public final class ReplicaState {
                 .toList();
     }
 
+    /** On the leader: whether the follower's last fetch is recent, and says that it serves consumers at this offset. */
+    public boolean followerServes(int replica, long offset, long nowMs, long recentMs) {
+        FollowerProgress follower = followers.get(replica);
+        return follower != null && follower.serves(offset, nowMs, recentMs);
+    }
+
     /** The lowest log start offset among the followers that are on active brokers or could be elected; Long.MAX_VALUE if there are none. */
     public long lowestFollowerStart(Brokers brokers) {
         return followers.entrySet().stream()

@@ -11,6 +11,7 @@ import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.Mirroring;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.replication.ReadLease;
 import io.kagami.broker.partition.Cleanable;
 import io.kagami.broker.partition.DirectoryEvidence;
 import io.kagami.broker.partition.LeaderResponse;
@@ -287,7 +288,13 @@ final class CompactedReplicas implements AutoCloseable {
     Errors fetch(int id, int bytes) {
         LogView view = replica(id).view();
         Wanted wanted = new Wanted(
-                new Named(null, ID, 0), view.endOffset(), bytes, leaderEpoch, view.lastEpoch(), view.startOffset());
+                new Named(null, ID, 0),
+                view.endOffset(),
+                bytes,
+                leaderEpoch,
+                view.lastEpoch(),
+                view.startOffset(),
+                ReadLease.NO_OFFER);
         PartitionData data = new FollowerReader(
                         new FetchReader(nodes[leader].table()),
                         ReplicationThrottle.NONE,

@@ -39,7 +39,7 @@ class FullDisksTest {
     private void fetch(int replica, long offset) {
         leader.onFetch(
                 new FollowerFetch(
-                        replica, cluster.epoch(replica), cluster.partition().leaderEpoch(), offset, 0),
+                        replica, cluster.epoch(replica), cluster.partition().leaderEpoch(), offset, 0, false),
                 0);
     }
 

@@ -30,7 +30,8 @@ class ReplicaStateTest {
                         cluster.epoch(replica),
                         cluster.partition().leaderEpoch(),
                         offset,
-                        followerStartOffset),
+                        followerStartOffset,
+                        false),
                 nowMs);
     }
 
@@ -111,9 +112,9 @@ class ReplicaStateTest {
         cluster.fence(1);
         successor.follow(cluster.partition(), 2, nowMs);
         assertThat(successor.watermarksAreCurrent()).isFalse();
-        successor.onFetch(new FollowerFetch(3, cluster.epoch(3), 0, 7, 0), nowMs);
+        successor.onFetch(new FollowerFetch(3, cluster.epoch(3), 0, 7, 0, false), nowMs);
         assertThat(successor.watermarksAreCurrent()).isFalse();
-        successor.onFetch(new FollowerFetch(3, cluster.epoch(3), 1, 7, 0), nowMs);
+        successor.onFetch(new FollowerFetch(3, cluster.epoch(3), 1, 7, 0, false), nowMs);
         assertThat(successor.watermarksAreCurrent()).isTrue();
     }
 
