@@ -1,8 +1,10 @@
 package io.kagami.sim.replication;
 
+import io.kagami.sim.client.RackReads;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
 import java.util.List;
 import org.apache.kafka.common.IsolationLevel;
@@ -17,10 +19,13 @@ final class Consumer extends Workload {
     private final History history;
     private final Copies copies;
     private final boolean deletes;
+    private final RackReads inRack;
     private long position = UNKNOWN;
 
-    Consumer(World world, History history, Copies copies, boolean deletes) {
-        super(world, "from " + history.partition);
+    /** @param near the node in its rack; null if it names none */
+    Consumer(World world, History history, Copies copies, boolean deletes, Node near) {
+        super(world, "from " + history.partition + (near == null ? "" : " in " + near.rack()));
+        this.inRack = near == null ? null : new RackReads(world, client, near);
         this.history = history;
         this.copies = copies;
         this.deletes = deletes;
@@ -45,11 +50,14 @@ final class Consumer extends Workload {
     }
 
     private void read() {
-        // A former leader serves reads until it learns of its successor.
-        long deletedBefore =
-                copies.leads(client.leader(history.partition), history.partition) ? history.deletedBelow() : 0;
-        Records.Fetched fetched =
-                records.fetch(history.partition, position, IsolationLevel.READ_COMMITTED, FETCH_BYTES);
+        // A former leader serves reads until it learns of its successor, and a follower that is cut off until its lease
+        // ends.
+        long deletedBefore = inRack == null && copies.leads(client.leader(history.partition), history.partition)
+                ? history.deletedBelow()
+                : 0;
+        Records.Fetched fetched = inRack == null
+                ? records.fetch(history.partition, position, IsolationLevel.READ_COMMITTED, FETCH_BYTES)
+                : inRack.fetch(history.partition, position, FETCH_BYTES);
         history.onLogStart(fetched.data().logStartOffset(), deletedBefore);
         List<RecordBatch> batches = fetched.batches();
         if (!batches.isEmpty()) {

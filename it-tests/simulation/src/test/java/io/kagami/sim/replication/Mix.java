@@ -1,5 +1,6 @@
 package io.kagami.sim.replication;
 
+import io.kagami.sim.client.RackReads;
 import io.kagami.sim.fault.Fault;
 import io.kagami.sim.world.Node;
 import java.util.EnumSet;
@@ -33,6 +34,9 @@ final class Mix {
     boolean transactions;
     boolean groups;
     boolean recycling;
+
+    /** Whether some consumers read from followers. */
+    boolean racks;
 
     /** Of every fsync while a node stays broken. */
     long finalForceMs;
@@ -82,6 +86,7 @@ final class Mix {
         transactions = false;
         groups = false;
         recycling = false;
+        racks = false;
         finalForceMs = 0;
         ending = Ending.BROKEN_AFTER_RECOVERY;
     }
@@ -115,6 +120,9 @@ final class Mix {
         if (shortTimeouts) {
             settings.put("replica.lag.time.max.ms", "4000");
             settings.put("leader.imbalance.check.interval.seconds", "10");
+        }
+        if (racks) {
+            settings.putAll(RackReads.SETTINGS);
         }
         if (flushes) {
             settings.put("log.flush.interval.messages", "1");

@@ -53,6 +53,7 @@ final class ReplicationSwarm {
     static long run(long seed, java.util.function.Consumer<Mix> adjustment) {
         return World.run(seed, world -> {
             Mix mix = new Mix(world.scheduler().newRandom());
+            mix.racks = seed % 2 == 0;
             adjustment.accept(mix);
             world.describe(mix.toString());
             new ReplicationSwarm(world, mix).run();
@@ -105,7 +106,10 @@ final class ReplicationSwarm {
         }
         for (History history : histories) {
             workloads.add(new Producer(world, history, copies));
-            workloads.add(new Consumer(world, history, copies, mix.deletions && !history.compacted));
+            workloads.add(new Consumer(world, history, copies, mix.deletions && !history.compacted, null));
+            if (mix.racks) {
+                workloads.add(new Consumer(world, history, copies, false, world.node(1 + random.nextInt(mix.nodes))));
+            }
         }
         if (mix.usesTransactions()) {
             workloads.add(new TransactionalProducer(world, "txn", histories));

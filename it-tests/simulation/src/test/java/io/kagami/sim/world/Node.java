@@ -48,6 +48,10 @@ public final class Node {
         return id;
     }
 
+    public String rack() {
+        return "rack-" + id;
+    }
+
     public Machine machine() {
         return machine;
     }

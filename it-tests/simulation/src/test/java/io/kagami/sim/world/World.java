@@ -18,6 +18,7 @@ import java.util.stream.Collectors;
 /** The machines of one simulation. Everything that happens in it follows from the seed. */
 public final class World {
     public static final long FLOOR_BYTES = 512 << 10;
+    public static final String SELECTOR = "replica.selector.class";
 
     private static final long START_MS = 60_000;
 
@@ -125,6 +126,9 @@ public final class World {
                             "metadata.log.dir",
                             Node.METADATA));
             node.settings().putAll(settings);
+            if (settings.containsKey(SELECTOR)) {
+                node.settings().put("broker.rack", node.rack());
+            }
             node.start();
         }
         await(START_MS, () -> nodes.stream().allMatch(Node::ready), () -> "The cluster does not start");

@@ -266,6 +266,22 @@ class MirrorMutantsTest {
                             "appliedIndex = pending.index();",
                             "appliedIndex = pending.index(); durableIndex = appliedIndex; onDurable.run();")),
             mutant(
+                    "a follower serves consumers during a pending truncation",
+                    Invariant.FOLLOWER_READS,
+                    Scenario.FOLLOWER_READ_DURING_A_TRUNCATION::run,
+                    edit("broker/api/fetch/RackAwareReader", "return newest != null", "return true || newest != null")),
+            mutant(
+                    "a follower serves consumers without its leader",
+                    Invariant.PROGRESS,
+                    Scenario.FOLLOWER_CUT_OFF::run,
+                    edit("broker/core/replication/ReadLease", "nowNanos - expires < 0", "true")),
+            mutant(
+                    "a follower serves consumers with a late high watermark",
+                    Invariant.PROGRESS,
+                    Scenario.FOLLOWER_CUT_OFF::run,
+                    never("broker/api/fetch/FetchSessions", "highWatermark < response.highWatermark()"),
+                    never("broker/api/fetch/FetchHandler", "known != ReadLease.NO_OFFER")),
+            mutant(
                     "a recreated topic keeps its log",
                     Invariant.CONSISTENCY,
                     Scenario.COPY_RECREATED_WITHOUT_A_REPLICA::run,

@@ -71,6 +71,7 @@ final class MirrorSwarm {
     static long run(long seed, Consumer<Mix> adjustment, Consumer<Outcome> outcomes) {
         return World.run(seed, world -> {
             Mix mix = new Mix(world.scheduler().newRandom());
+            mix.racks = mix.nodes > 1 && seed % 3 != 0;
             adjustment.accept(mix);
             world.describe(mix.toString());
             new MirrorSwarm(world, mix, outcomes).run();
@@ -84,6 +85,9 @@ final class MirrorSwarm {
             world.allowTruncation("t0");
             world.allowTruncation("t1");
         }
+        List<RackConsumer> consumers = mix.racks
+                ? List.of(new RackConsumer(world.world, anyNode()), new RackConsumer(world.world, anyNode()))
+                : List.of();
         startFaults();
         for (int step = 0; step < mix.steps; step++) {
             world.run(world.random.nextInt(STEP_MS_MAX));
@@ -104,6 +108,9 @@ final class MirrorSwarm {
         world.ledger().stream()
                 .filter(entry -> entry.kind() == LedgerEntry.Kind.TRUNCATED)
                 .forEach(entry -> outcomes.accept(Outcome.TRUNCATION));
+        if (consumers.stream().anyMatch(RackConsumer::hasReadFromFollower)) {
+            outcomes.accept(Outcome.FOLLOWER_READ);
+        }
         if (broken != null) {
             outcomes.accept(Outcome.BROKEN_NODE);
         }

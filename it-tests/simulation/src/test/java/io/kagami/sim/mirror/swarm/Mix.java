@@ -1,5 +1,6 @@
 package io.kagami.sim.mirror.swarm;
 
+import io.kagami.sim.client.RackReads;
 import io.kagami.sim.fault.Fault;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -45,6 +46,10 @@ final class Mix {
 
     boolean quarantine;
     boolean haltsAtGaps;
+
+    /** Whether consumers read from followers. */
+    boolean racks;
+
     int fetchVersion;
     double lies;
     double flips;
@@ -112,6 +117,7 @@ final class Mix {
         rewinds = false;
         quarantine = false;
         haltsAtGaps = false;
+        racks = false;
         fetchVersion = 17;
         lies = 0;
         flips = 0;
@@ -135,6 +141,9 @@ final class Mix {
                 "log.cleaner.backoff.ms", "2000",
                 "log.retention.check.interval.ms", "3000",
                 "log.segment.delete.delay.ms", "2000"));
+        if (racks) {
+            settings.putAll(RackReads.SETTINGS);
+        }
         if (shortTimeouts) {
             settings.put("replica.lag.time.max.ms", "4000");
             settings.put("leader.imbalance.check.interval.seconds", "10");

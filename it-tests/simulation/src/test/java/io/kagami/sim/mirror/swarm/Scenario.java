@@ -13,6 +13,7 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.sim.client.Admin;
 import io.kagami.sim.client.Client;
+import io.kagami.sim.client.RackReads;
 import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.disk.Volume;
 import io.kagami.sim.mirror.MirrorWorld;
@@ -321,6 +322,43 @@ enum Scenario {
         world.await("the deletion", () -> world.topic("t0") == null);
         rewrite(world, log);
     }),
+    FOLLOWER_READ_DURING_A_TRUNCATION(3, RackReads.SETTINGS, world -> {
+        SourceLog log = mirrored(world, 1);
+        Node follower = followers(world).get(0);
+        RackReads reads = readFrom(world, follower);
+        follower.data().under("t0-0").hang(DiskCall::changes);
+        electUncleanly(world, log);
+        world.await("the truncation", () -> follower.partitions()
+                .image()
+                .topics()
+                .get("t0")
+                .partition(0)
+                .mirroring()
+                .pending()
+                .containsKey(follower.id()));
+        requireRedirect(world, reads, follower);
+        follower.data().repair();
+        awaitEqual(world);
+        readFrom(world, follower);
+    }),
+    FOLLOWER_CUT_OFF(3, RackReads.SETTINGS, world -> {
+        SourceLog log = mirrored(world, 1);
+        Node follower = followers(world).get(0);
+        RackReads reads = readFrom(world, follower);
+        long end = log.end;
+        log.appendBatch(1, 20);
+        world.await("the batch", () -> world.log("t0", 0).end() > end);
+        world.auditor.require(
+                !reads.fetchFrom(follower, new TopicPartition("t0", 0), end, 1)
+                        .batches()
+                        .isEmpty(),
+                Invariant.PROGRESS,
+                () -> "The follower learns the high watermark only when its fetch times out");
+        world.world.nodes().stream().filter(node -> node != follower).forEach(node -> link(world, node, follower)
+                .cut());
+        world.run(3_000);
+        requireRedirect(world, reads, follower);
+    }),
     STOP_WITH_A_HUNG_FOLLOWER(4, Map.of("mirror.state.topic.num.partitions", "1"), world -> {
         mirrored(world, 4);
         List<Integer> stores = world.topic(OwnTopics.MIRROR_STATE).partition(0).replicas();
@@ -395,6 +433,31 @@ enum Scenario {
         log.loseTail(2);
         world.source.elect(log);
         world.source.produce(log);
+    }
+
+    /** Returns a consumer that the leader has sent to this follower of t0-0. */
+    private static RackReads readFrom(MirrorWorld world, Node follower) {
+        RackReads reads = new RackReads(world.world, world.applications.client, follower);
+        for (int attempts = 0; reads.followerReads() == 0; attempts++) {
+            world.auditor.require(attempts < 50, Invariant.PROGRESS, () -> "No read from " + follower);
+            world.run(200);
+            world.applications.retry(() -> reads.fetchFrom(world.leader("t0", 0), new TopicPartition("t0", 0), 0, 1)
+                                    .data()
+                                    .preferredReadReplica()
+                            == follower.id()
+                    ? reads.fetchFrom(follower, new TopicPartition("t0", 0), 0, 1)
+                    : null);
+        }
+        return reads;
+    }
+
+    private static void requireRedirect(MirrorWorld world, RackReads reads, Node follower) {
+        var response =
+                reads.fetchFrom(follower, new TopicPartition("t0", 0), 0, 1).data();
+        world.auditor.require(
+                response.preferredReadReplica() == world.leader("t0", 0).id(),
+                Invariant.PROGRESS,
+                () -> "The follower keeps its consumer: " + response);
     }
 
     private static List<Node> followers(MirrorWorld world) {
