@@ -139,6 +139,9 @@ final class ConfigsCommand implements Callable<Integer> {
     private final Screen screen;
     private final Clusters clusters;
 
+    /** Null unless the entity is a mirror. */
+    private MirrorFile mirrorFile;
+
     ConfigsCommand(Screen screen, Clusters clusters) {
         this.screen = screen;
         this.clusters = clusters;
@@ -162,14 +165,30 @@ final class ConfigsCommand implements Callable<Integer> {
         require(!action.alter || changes, "--alter requires --add-config, --add-config-file or --delete-config");
         require(action.alter || !changes, "--add-config, --add-config-file and --delete-config require --alter");
         require(action.describe || !all, "--all requires --describe");
-        Map<String, String> wanted = ClientConfig.properties(addFile, screen.err());
-        wanted.putAll(pairs(add == null ? "" : add));
-        if (entity == Entity.MIRRORS && !brokerPaths) {
-            wanted = StoreUpload.inline(wanted);
-        }
+        Map<String, String> pairs = pairs(add == null ? "" : add);
+        mirrorFile = entity == Entity.MIRRORS ? MirrorFile.read(addFile, pairs, brokerPaths, screen) : null;
+        Map<String, String> wanted = mirrorFile != null ? mirrorFile.configs() : fileWith(pairs);
         try (Wire wire = connection.connect(clusters)) {
             return action.describe ? describe(wire) : alter(wire, wanted);
         }
+    }
+
+    private Map<String, String> fileWith(Map<String, String> pairs) {
+        Map<String, String> configs = new TreeMap<>();
+        if (addFile != null) {
+            PropertiesFile file = PropertiesFile.read(addFile);
+            file.warnings().forEach(warning -> screen.err().println("Warning: " + warning));
+            configs.putAll(file.values());
+        }
+        configs.putAll(pairs);
+        return configs;
+    }
+
+    private void checkAltered(Wire wire, short errorCode, String errorMessage) {
+        if (mirrorFile != null) {
+            mirrorFile.check(errorCode, errorMessage);
+        }
+        wire.check(errorCode, errorMessage, "Cannot alter " + named());
     }
 
     private void require(boolean condition, String otherwise) {
@@ -294,7 +313,7 @@ final class ConfigsCommand implements Callable<Integer> {
         delete.forEach(key -> changes.put(key, null));
         MirrorResponse response = wire.mirrors(
                 PrivateApi.ALTER_CLUSTER_MIRROR, new AlterClusterMirrorRequest(name, changes), MirrorResponse.class);
-        wire.check(response.errorCode(), response.errorMessage(), "Cannot alter " + named());
+        checkAltered(wire, response.errorCode(), response.errorMessage());
         return response.errorMessage();
     }
 
@@ -315,7 +334,7 @@ final class ConfigsCommand implements Callable<Integer> {
                 ask(wire, request, reply -> ((IncrementalAlterConfigsResponseData) reply.body())
                         .responses()
                         .get(0));
-        wire.check(answer.errorCode(), answer.errorMessage(), "Cannot alter " + named());
+        checkAltered(wire, answer.errorCode(), answer.errorMessage());
         return answer.errorMessage();
     }
 }

@@ -1,6 +1,5 @@
 package io.kagami.cli;
 
-import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClientOptions;
 import java.nio.file.Path;
@@ -74,9 +73,8 @@ final class ConnectionOptions {
             config = ClientConfig.read(commandConfig, spec.commandLine().getErr());
         }
         Map<String, String> values = config.values();
-        long requestTimeoutMs = positive(
-                "request.timeout.ms",
-                values.getOrDefault("request.timeout.ms", String.valueOf(REQUEST_TIMEOUT.toMillis())));
+        long requestTimeoutMs = Long.parseLong(
+                values.getOrDefault(ClientConfig.REQUEST_TIMEOUT, String.valueOf(REQUEST_TIMEOUT.toMillis())));
         return new ClientOptions(
                         bootstrapServers != null
                                 ? bootstrapServers
@@ -88,17 +86,5 @@ final class ConnectionOptions {
                         -1,
                         FRAME_BYTES_MAX)
                 .withSecurity(config.security());
-    }
-
-    private long positive(String key, String value) {
-        try {
-            long number = Long.parseLong(value.strip());
-            if (number > 0) {
-                return number;
-            }
-        } catch (NumberFormatException e) {
-            throw new Refused(commandConfig + ": " + key + " is '" + value + "', not a number of milliseconds", e);
-        }
-        throw new Refused(commandConfig + ": " + key + " is " + value + "; it must be greater than 0");
     }
 }

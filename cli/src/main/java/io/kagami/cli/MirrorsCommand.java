@@ -33,6 +33,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.Errors;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -258,13 +259,26 @@ final class MirrorsCommand implements Callable<Integer> {
         topics = TopicFilter.split(topics);
         exclude = TopicFilter.split(exclude);
         checkUsage();
-        Map<String, String> configs = definesMirror() ? configs() : Map.of();
+        try {
+            return run(MirrorFile.read(mirrorConfig, Map.of(), brokerPaths, screen));
+        } catch (MirrorFile.Invalid e) {
+            if (json && action.create) {
+                MirrorResponse refusal =
+                        new MirrorResponse(Errors.INVALID_CONFIG.code(), e.problems(), List.of(), List.of());
+                print(List.of(Json.write(output().resultJson(refusal, false))));
+            }
+            throw e;
+        }
+    }
+
+    private int run(MirrorFile file) {
+        Map<String, String> configs = definesMirror() ? configs(file) : Map.of();
         Predicate<String> shown =
                 action.describe || action.receipt || watchSeconds != null ? topicFilter() : topic -> true;
         try (Wire wire = connection.connect(clusters, patience())) {
             MirrorTopicsRequest request = new MirrorTopicsRequest(mirror, topics, exclude, options());
             if (action.plan) {
-                return new PlanAction(wire, screen, json).run(new PlanClusterMirrorRequest(request, configs));
+                return new PlanAction(wire, screen, json).run(new PlanClusterMirrorRequest(request, configs), file);
             }
             if (action.verify) {
                 return verify.run(wire, screen, request, json);
@@ -281,7 +295,7 @@ final class MirrorsCommand implements Callable<Integer> {
             if (action.receipt) {
                 return receipt(wire, shown);
             }
-            int code = change(wire, request, configs);
+            int code = action.create ? create(wire, configs, file) : change(wire, request);
 
             if (code == Shell.DONE && watchSeconds != null) {
                 watch(wire, shown);
@@ -490,10 +504,7 @@ final class MirrorsCommand implements Callable<Integer> {
         return answer.mirrors();
     }
 
-    private int change(Wire wire, MirrorTopicsRequest request, Map<String, String> configs) {
-        if (action.create) {
-            return create(wire, configs);
-        }
+    private int change(Wire wire, MirrorTopicsRequest request) {
         if (action.delete && dryRun) {
             return output().print(deleteForecast(wire), "Deleted");
         }
@@ -561,9 +572,10 @@ final class MirrorsCommand implements Callable<Integer> {
     }
 
     /** A mirror may be created while its source is down, so connection faults are warnings. */
-    private int create(Wire wire, Map<String, String> configs) {
+    private int create(Wire wire, Map<String, String> configs, MirrorFile file) {
         MirrorResponse response =
                 changed(wire, PrivateApi.CREATE_CLUSTER_MIRROR, new CreateClusterMirrorRequest(mirror, configs));
+        file.check(response.errorCode(), response.errorMessage());
         if (response.errorCode() != 0 || !json) {
             output().print(response, "Created");
         }
@@ -611,30 +623,32 @@ final class MirrorsCommand implements Callable<Integer> {
         }
     }
 
-    private Map<String, String> configs() {
-        Map<String, String> configs = ClientConfig.properties(mirrorConfig, screen.err());
-        if (source != null) {
-            require(
-                    configs.put(BOOTSTRAP, source) == null,
-                    "--source and " + BOOTSTRAP + " in --mirror-config " + mirrorConfig
-                            + " both specify the source; use only one");
-        }
-        if (startPosition != null) {
-            require(
-                    configs.put(START_POSITION, startPosition) == null,
-                    "--start-position and " + START_POSITION + " in --mirror-config " + mirrorConfig
-                            + " both specify the start position; use only one");
-        }
+    private Map<String, String> configs(MirrorFile file) {
         require(
-                action.create || !configs.isEmpty(),
+                source == null || !file.has(BOOTSTRAP),
+                "--source and " + BOOTSTRAP + " in --mirror-config " + mirrorConfig
+                        + " both specify the source; use only one");
+        require(
+                startPosition == null || !file.has(START_POSITION),
+                "--start-position and " + START_POSITION + " in --mirror-config " + mirrorConfig
+                        + " both specify the start position; use only one");
+        require(
+                action.create || source != null || startPosition != null || !file.isEmpty(),
                 "--mirror-config " + mirrorConfig + " is empty: set " + BOOTSTRAP + " or use --source");
-        if (!configs.containsKey(BOOTSTRAP)) {
+        if (source == null && !file.has(BOOTSTRAP)) {
             // The broker refuses it, and names all other problems of the file as well.
             screen.err()
                     .println("kagami: " + mirrorConfig + " does not specify the source: set " + BOOTSTRAP
                             + " or use --source");
         }
-        return brokerPaths ? configs : StoreUpload.inline(configs);
+        Map<String, String> configs = file.configs();
+        if (source != null) {
+            configs.put(BOOTSTRAP, source);
+        }
+        if (startPosition != null) {
+            configs.put(START_POSITION, startPosition);
+        }
+        return configs;
     }
 
     private List<String> mirrorNames() {

@@ -27,10 +27,11 @@ record PlanAction(Wire wire, Screen screen, boolean json) {
     static final Duration REQUEST_TIME = Duration.ofSeconds(150);
 
     /** Returns the exit code. */
-    int run(PlanClusterMirrorRequest request) {
+    int run(PlanClusterMirrorRequest request, MirrorFile file) {
         String mirror = request.start().mirror();
         PlanClusterMirrorResponse plan =
                 wire.mirrors(PrivateApi.PLAN_CLUSTER_MIRROR, request, PlanClusterMirrorResponse.class);
+        file.check(plan.errorCode(), plan.errorMessage());
         wire.check(plan.errorCode(), plan.errorMessage() + advice(plan.errorCode()), "Cannot plan mirror " + mirror);
         List<MirrorFinding> findings = new ArrayList<>(plan.findings());
         LongSummaryStatistics sizes = plan.topics().stream()

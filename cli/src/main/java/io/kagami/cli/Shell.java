@@ -5,6 +5,7 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TerminalText;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.config.InvalidConfig;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Properties;
@@ -104,7 +105,7 @@ public final class Shell implements Runnable {
     }
 
     private static String reason(Throwable failure) {
-        if (failure instanceof Refused || failure instanceof DemoFailed) {
+        if (failure instanceof Refused || failure instanceof DemoFailed || failure instanceof InvalidConfig) {
             return failure.getMessage();
         }
         String text = failure.getMessage() == null ? failure.toString() : failure.getMessage();

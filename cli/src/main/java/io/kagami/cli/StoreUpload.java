@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** Embeds the operator's key store and trust store in a mirror configuration, so that the broker does not need the files. */
 public final class StoreUpload {
@@ -22,13 +23,23 @@ public final class StoreUpload {
 
     /** A copy in which each store location is replaced by the content of its file. */
     public static Map<String, String> inline(Map<String, String> configs) {
+        return inline(configs, problem -> {
+            throw new Refused(problem);
+        });
+    }
+
+    /** @param problems receives an error for each store that cannot be read */
+    static Map<String, String> inline(Map<String, String> configs, Consumer<String> problems) {
         Map<String, String> embedded = new TreeMap<>(configs);
         for (String key : SecurityKeys.STORE_LOCATIONS) {
-            embedded.computeIfPresent(
-                    key,
-                    (name, location) -> location.isBlank() || location.startsWith(SecurityKeys.EMBEDDED)
-                            ? location
-                            : content(name, location));
+            String location = configs.getOrDefault(key, "");
+            if (!location.isBlank() && !location.startsWith(SecurityKeys.EMBEDDED)) {
+                try {
+                    embedded.put(key, content(key, location));
+                } catch (Refused e) {
+                    problems.accept(e.getMessage());
+                }
+            }
         }
         return embedded;
     }

@@ -3,6 +3,8 @@ package io.kagami.mirror;
 import io.kagami.mirror.core.PatternAdvice;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.credentials.SecretReuse;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.config.KeyReview;
 import io.kagami.protocol.platform.Tasks;
@@ -13,16 +15,22 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import org.apache.kafka.common.protocol.Errors;
 
 /** Checks a new or changed mirror configuration before it is stored, with the parsers that later use it, and encrypts its secrets. Thread-safe. */
 public final class ConfigAdmission {
     private static final Pattern PROVIDER_REFERENCE = Pattern.compile("\\$\\{(env|file|directory):");
+
+    /** No further problem is added to a message of this length. */
+    private static final int MESSAGE_CHARACTERS = 6_000;
+
     private static final Executor BLOCKING = Tasks.blocking("mirror-config");
 
     /**
@@ -55,7 +63,7 @@ public final class ConfigAdmission {
      * @param stored empty for a new mirror
      * @param requested in clear text; null values delete their keys
      * @param validateOnly leaves the changes of the result empty, and creates no key file
-     * @throws Refused with INVALID_CONFIG and all problems
+     * @throws Refused with INVALID_CONFIG and one problem per line; the first key on a line is the one at fault
      */
     public Admitted admit(
             String mirror, Map<String, String> stored, Map<String, String> requested, boolean validateOnly) {
@@ -100,9 +108,21 @@ public final class ConfigAdmission {
                 return new Admitted(toStore, config, warnings);
             }
         } catch (SecurityFault e) {
-            problems.add(e.getMessage());
+            problems.addAll(e.problems());
         }
-        throw MirrorConfig.invalid(problems.stream().distinct().toList());
+        throw new Refused(Errors.INVALID_CONFIG.code(), lines(problems));
+    }
+
+    private static String lines(List<String> problems) {
+        List<String> distinct = problems.stream().distinct().toList();
+        StringJoiner lines = new StringJoiner("\n");
+        for (int i = 0; i < distinct.size(); i++) {
+            if (lines.length() > MESSAGE_CHARACTERS) {
+                return lines + "\nmore errors are not shown: " + (distinct.size() - i);
+            }
+            lines.add(Printable.text(distinct.get(i)));
+        }
+        return lines.toString();
     }
 
     /**

@@ -255,6 +255,37 @@ class ConfigAdmissionTest {
     }
 
     @Test
+    void oneRefusalNamesEveryBrokerSettingThatAPluginNeeds() {
+        Map<String, String> plugin = Map.of(
+                "sasl.client.callback.handler.class", "a.Handler", JAAS, "a.Module required role=\"" + SECRET + "\";");
+        assertThatThrownBy(() -> alter(plugin)).hasMessageNotContaining(SECRET).satisfies(refusal -> assertThat(
+                        refusal.getMessage().lines())
+                .satisfiesExactly(
+                        line -> assertThat(line)
+                                .contains(
+                                        "a.Handler,a.Module", "mirror.sasl.allowed.classes", "mirror.sasl.plugin.path"),
+                        line -> assertThat(line).contains("role", "mirror.sasl.allowed.jaas.options")));
+    }
+
+    @Test
+    void manyErrorsGiveABoundedMessage() {
+        Map<String, String> unknown = new HashMap<>();
+        for (int i = 0; i < 1000; i++) {
+            unknown.put("key." + i, "v");
+        }
+        assertThatThrownBy(() -> alter(unknown))
+                .hasMessageContaining("more errors are not shown")
+                .satisfies(refusal -> assertThat(refusal.getMessage()).hasSizeLessThan(8_000));
+    }
+
+    @Test
+    void aReplicationFactorPointsToTheBrokerSetting() {
+        ConfigAdmission.Admitted admitted = alter(Map.of("replication.factor", "3"));
+        assertThat(admitted.changes()).isEmpty();
+        assertThat(admitted.warnings()).singleElement().asString().contains("default.replication.factor");
+    }
+
+    @Test
     void unusedKeysAreDroppedWithOneWarningAndUnknownOnesCannotBeDeleted() {
         ConfigAdmission.Admitted admitted = alter(Map.of("group.id", "g", "acks", "all"));
         assertThat(admitted.changes()).isEmpty();

@@ -1,11 +1,7 @@
 package io.kagami.protocol.config;
 
-import static java.util.Map.entry;
-
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /** Keys of Kafka's Java clients, librdkafka and schema registry clients that appear in operators' client files. */
@@ -37,6 +33,20 @@ final class ClientKeys {
             transaction.two.phase.commit.enable transactional.id use.latest.version value.deserializer value.serializer
             value.subject.name.strategy
 
+            api.version.request.timeout.ms auto.commit.enable broker.address.ttl builtin.features compression.level
+            consume.callback.max.messages coordinator.query.interval.ms delivery.report.only.error
+            enable.gapless.guarantee enable.random.seed enabled_events fetch.error.backoff.ms fetch.message.max.bytes
+            fetch.queue.backoff.ms group.protocol.type internal.termination.signal log.queue log.thread.name log_level
+            max.in.flight message.copy.max.bytes message.send.max.retries offset.store.method offset.store.path
+            offset.store.sync.interval.ms partitioner produce.offset.report queue.buffering.backpressure.threshold
+            queue.buffering.max.kbytes queue.buffering.max.messages queued.max.messages.kbytes queued.min.messages
+            queuing.strategy receive.message.max.bytes reconnect.backoff.jitter.ms request.required.acks
+            socket.blocking.max.ms socket.max.fails socket.nagle.disable socket.receive.buffer.bytes
+            socket.send.buffer.bytes sticky.partitioning.linger.ms topic.auto.commit.enable topic.auto.offset.reset
+            topic.message.timeout.ms topic.metadata.propagation.max.ms topic.metadata.refresh.fast.cnt
+            topic.metadata.refresh.fast.interval.ms topic.metadata.refresh.interval.ms topic.metadata.refresh.sparse
+            topic.partitioner topic.request.required.acks
+
             sasl.enabled.mechanisms sasl.kerberos.min.time.before.relogin sasl.kerberos.ticket.renew.jitter
             sasl.kerberos.ticket.renew.window.factor sasl.login.connect.timeout.ms sasl.login.read.timeout.ms
             sasl.login.refresh.buffer.seconds sasl.login.refresh.min.period.seconds sasl.login.refresh.window.factor
@@ -57,30 +67,22 @@ final class ClientKeys {
             "confluent.monitoring.",
             "metrics.context.");
 
-    private static final String LOGIN = "sasl.jaas.config=<login module> required username=\"...\" password=\"...\";";
-    private static final String KERBEROS = "sasl.jaas.config with the keyTab and principal options of Krb5LoginModule";
-    private static final String KEY_STORE =
-            "ssl.keystore.type=PEM and ssl.keystore.location, one file with the private key and the certificate chain";
+    /** The keys that only librdkafka has and that affect the connection or what it shows. */
+    static final Set<String> LIBRDKAFKA = Set.of(
+            """
+            metadata.broker.list plugin.library.paths topic.blacklist
 
-    private static final Map<String, String> LIBRDKAFKA = Map.ofEntries(
-            entry("metadata.broker.list", "bootstrap.servers"),
-            entry("sasl.mechanisms", "sasl.mechanism"),
-            entry("sasl.username", LOGIN),
-            entry("sasl.password", LOGIN),
-            entry("sasl.kerberos.keytab", KERBEROS),
-            entry("sasl.kerberos.principal", KERBEROS),
-            entry("sasl.oauthbearer.client.id", "sasl.oauthbearer.client.credentials.client.id"),
-            entry("sasl.oauthbearer.client.secret", "sasl.oauthbearer.client.credentials.client.secret"),
-            entry("sasl.oauthbearer.method", "sasl.login.callback.handler.class"),
-            entry("sasl.oauthbearer.config", "sasl.jaas.config"),
-            entry("sasl.oauthbearer.extensions", "extension_NAME options in sasl.jaas.config"),
-            entry("ssl.ca.location", "ssl.truststore.location with ssl.truststore.type=PEM"),
-            entry("ssl.ca.pem", "ssl.truststore.certificates with ssl.truststore.type=PEM"),
-            entry("ssl.certificate.location", KEY_STORE),
-            entry("ssl.key.location", KEY_STORE),
-            entry("ssl.certificate.pem", "ssl.keystore.certificate.chain with ssl.keystore.type=PEM"),
-            entry("ssl.key.pem", "ssl.keystore.key with ssl.keystore.type=PEM"),
-            entry("enable.ssl.certificate.verification", "ssl.truststore.location (certificates are always verified)"));
+            enable.ssl.certificate.verification ssl.ca.certificate.stores ssl.ca.location ssl.ca.pem
+            ssl.certificate.location ssl.certificate.pem ssl.crl.location ssl.curves.list ssl.engine.id
+            ssl.engine.location ssl.key.location ssl.key.pem ssl.providers ssl.sigalgs.list
+
+            enable.sasl.oauthbearer.unsecure.jwt https.ca.location https.ca.pem sasl.kerberos.keytab
+            sasl.kerberos.principal sasl.mechanisms sasl.oauthbearer.assertion.jwt.template.file
+            sasl.oauthbearer.assertion.private.key.pem sasl.oauthbearer.client.id sasl.oauthbearer.client.secret
+            sasl.oauthbearer.config sasl.oauthbearer.extensions sasl.oauthbearer.grant.type
+            sasl.oauthbearer.metadata.authentication.type sasl.oauthbearer.method sasl.password sasl.username
+            """
+                    .split("\\s+"));
 
     private ClientKeys() {}
 
@@ -90,10 +92,5 @@ final class ClientKeys {
 
     static boolean concernsSecurity(String key) {
         return key.toLowerCase(Locale.ROOT).matches("(ssl|sasl|security)\\..*");
-    }
-
-    /** What a Java client uses in place of a librdkafka key. */
-    static Optional<String> javaCounterpart(String key) {
-        return Optional.ofNullable(LIBRDKAFKA.get(key));
     }
 }

@@ -5,7 +5,6 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
@@ -14,7 +13,7 @@ import java.util.function.UnaryOperator;
  *
  * @param accepted the entries with a known key
  * @param errors one per refused key; each begins with the key
- * @param warnings at most one, which names all ignored keys
+ * @param warnings one for all ignored keys, and one for each that a mirror might be expected to obey
  */
 public record KeyReview(Map<String, String> accepted, List<String> errors, List<String> warnings) {
     public static KeyReview ofClient(Map<String, String> configs, Set<String> known) {
@@ -22,8 +21,15 @@ public record KeyReview(Map<String, String> accepted, List<String> errors, List<
     }
 
     public static KeyReview ofMirror(Map<String, String> configs, Set<String> known) {
-        return review(configs, known, key -> ReplicatorKeys.explain(key, configs, known)
+        Map<String, String> others = new LinkedHashMap<>(configs);
+        boolean replicationFactor = others.keySet().remove(ReplicatorKeys.REPLICATION_FACTOR);
+        KeyReview review = review(others, known, key -> ReplicatorKeys.explain(key, configs, known)
                 .orElseGet(() -> refusal(key, known, "mirror")));
+        List<String> warnings = new ArrayList<>(review.warnings);
+        if (replicationFactor) {
+            warnings.add(ReplicatorKeys.REPLICATION_FACTOR + " is ignored; " + ReplicatorKeys.REPLICAS);
+        }
+        return new KeyReview(review.accepted, review.errors, List.copyOf(warnings));
     }
 
     /** Omits the values, which may be secret. */
@@ -53,9 +59,8 @@ public record KeyReview(Map<String, String> accepted, List<String> errors, List<
     }
 
     private static String refusal(String key, Set<String> known, String kind) {
-        Optional<String> counterpart = ClientKeys.javaCounterpart(key);
-        if (counterpart.isPresent()) {
-            return "is a librdkafka key; use " + counterpart.get();
+        if (ClientKeys.LIBRDKAFKA.contains(key)) {
+            return "is a librdkafka key; send it with the kagami command, which translates it, or use the Java client's keys";
         }
         if (ConfigProviders.isDeclaration(key)) {
             return "is not accepted by the broker; resolve config providers in the client, as kagami mirrors does";

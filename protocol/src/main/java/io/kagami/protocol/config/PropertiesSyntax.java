@@ -108,7 +108,7 @@ final class PropertiesSyntax {
         }
     }
 
-    private static boolean continues(String line) {
+    static boolean continues(String line) {
         int end = line.length();
         while (end > 0 && line.charAt(end - 1) == '\\') {
             end--;

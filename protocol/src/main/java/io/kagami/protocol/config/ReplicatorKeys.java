@@ -7,6 +7,9 @@ import java.util.Set;
 
 /** Keys of MirrorMaker 2 and of cluster links, and what corresponds to them in a mirror. */
 final class ReplicatorKeys {
+    static final String REPLICATION_FACTOR = "replication.factor";
+    static final String REPLICAS = "set default.replication.factor on the broker";
+
     private static final String REFRESH = "set mirror.metadata.refresh.interval.ms on the broker";
     private static final String ACLS = "use acls.include and acls.exclude (all ACLs are synced by default)";
     private static final String SAME_NAMES = "remove it, as mirror topics keep their source names";
@@ -27,6 +30,7 @@ final class ReplicatorKeys {
             tasks.max: set mirror.num.replica.fetchers on the broker
             clusters source.cluster.alias target.cluster.alias: remove it and set bootstrap.servers to the source cluster
             name: pass the mirror's name with --mirror
+            replication.factor: %s
             refresh.topics.interval.seconds sync.topic.configs.interval.seconds: %s
             sync.topic.acls.enabled sync.topic.acls.interval.seconds: %s
             replication.policy.class replication.policy.separator: %s
@@ -38,7 +42,7 @@ final class ReplicatorKeys {
             emit.heartbeats.interval.seconds emit.offset-syncs.enabled offset.lag.max connector.class key.converter \
             value.converter exactly.once.source.support dedicated.mode.enable.internal.rest: %s
             """
-                    .formatted(REFRESH, ACLS, SAME_NAMES, GROUPS, CONFIGS, NOT_NEEDED));
+                    .formatted(REPLICAS, REFRESH, ACLS, SAME_NAMES, GROUPS, CONFIGS, NOT_NEEDED));
 
     private static final Map<String, String> CLUSTER_LINK = table(
             """

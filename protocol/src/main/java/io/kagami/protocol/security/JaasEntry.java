@@ -1,5 +1,6 @@
 package io.kagami.protocol.security;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -67,39 +68,45 @@ final class JaasEntry {
                 .toList();
     }
 
-    /**
-     * Checks the module, and every option that could read a file or load a class.
-     *
-     * @param readByPlugin whether a plug-in callback handler also receives the options
-     */
-    void check(SecurityPolicy policy, boolean readByPlugin) {
+    void checkModule(SecurityPolicy policy) {
         if (!LoginModule.class.isAssignableFrom(policy.load(KEY, module()))) {
             throw new SecurityFault(KEY + " names " + module() + ", which is not a JAAS login module");
         }
+    }
+
+    /**
+     * Checks every option that could read a file or load a class.
+     *
+     * @param readByPlugin whether a plug-in callback handler also receives the options
+     */
+    void checkOptions(SecurityPolicy policy, boolean readByPlugin) {
         boolean plugin = readByPlugin || !Set.of(PLAIN, SCRAM, OAUTH, KERBEROS).contains(module());
-        for (String name : options().keySet()) {
-            String label = KEY + " option " + name;
-            if (name.equals("keyTab") || name.equals("ticketCache") || SecurityKeys.STORE_LOCATIONS.contains(name)) {
-                // Kerberos strips prefixes such as FILE:, so a relative name could mean another file than the one
-                // checked.
-                if (policy.isRestricted() && !option(name).startsWith("/")) {
-                    throw new SecurityFault(label + " must be an absolute path on the broker");
-                }
-                policy.file(label, option(name));
-            } else if (name.equals(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG)) {
-                policy.load(label, option(name));
-            } else if (name.startsWith("config.providers") || name.equals("security.providers")) {
-                // Kafka passes the options of an OAuth login to its config parser, which would instantiate these.
-                throw new SecurityFault(label + " is not supported; remove it");
-            } else if (plugin && !policy.allowsJaasOption(name)) {
-                throw new SecurityFault(
-                        label
-                                + " is not allowed for a plug-in; add its name to the broker setting mirror.sasl.allowed.jaas.options");
-            }
-        }
+        List<String> problems = new ArrayList<>();
+        options().keySet().forEach(name -> SecurityFault.collect(problems, () -> checkOption(policy, name, plugin)));
         if (module().equals(KERBEROS) && policy.isRestricted()) {
-            requireExplicit("useKeyTab", "keyTab");
-            requireExplicit("useTicketCache", "ticketCache");
+            SecurityFault.collect(problems, () -> requireExplicit("useKeyTab", "keyTab"));
+            SecurityFault.collect(problems, () -> requireExplicit("useTicketCache", "ticketCache"));
+        }
+        SecurityFault.throwIfAny(problems);
+    }
+
+    private void checkOption(SecurityPolicy policy, String name, boolean plugin) {
+        String label = KEY + " option " + name;
+        if (name.equals("keyTab") || name.equals("ticketCache") || SecurityKeys.STORE_LOCATIONS.contains(name)) {
+            // Kerberos strips prefixes such as FILE:, so a relative name could mean another file than the one checked.
+            if (policy.isRestricted() && !option(name).startsWith("/")) {
+                throw new SecurityFault(label + " must be an absolute path on the broker");
+            }
+            policy.file(label, option(name));
+        } else if (name.equals(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG)) {
+            policy.load(label, option(name));
+        } else if (name.startsWith("config.providers") || name.equals("security.providers")) {
+            // Kafka passes the options of an OAuth login to its config parser, which would instantiate these.
+            throw new SecurityFault(label + " is not supported; remove it");
+        } else if (plugin && !policy.allowsJaasOption(name)) {
+            throw new SecurityFault(
+                    label
+                            + " is not allowed for a plug-in; add its name to the broker setting mirror.sasl.allowed.jaas.options");
         }
     }
 

@@ -95,7 +95,7 @@ final class SaslLogin {
         if (jaas == null) {
             throw new SecurityFault(
                     "security.protocol=" + settings.protocol()
-                            + " needs sasl.jaas.config; a separate JAAS file is not read, so copy its KafkaClient entry into that key");
+                            + " needs sasl.jaas.config, or sasl.username and sasl.password; if you have a JAAS file, copy its KafkaClient entry into sasl.jaas.config");
         }
         List<String> fitting = MODULES.keySet().stream()
                 .filter(name -> MODULES.get(name).contains(jaas.module()))

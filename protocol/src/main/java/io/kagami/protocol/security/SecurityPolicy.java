@@ -8,6 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -144,16 +146,36 @@ public final class SecurityPolicy {
         return !isRestricted() || allowed.jaasOptions().contains(option);
     }
 
+    boolean allowsClass(String name) {
+        return !isRestricted() || BUILT_IN.contains(name) || allowed.classes().contains(name);
+    }
+
+    /**
+     * Names all classes that are not allowed in one error, because each correction needs a restart of the broker.
+     *
+     * @param classes by the key that names each
+     */
+    void checkClasses(Map<String, String> classes) {
+        Map<String, String> refused = new LinkedHashMap<>(classes);
+        refused.values().removeIf(this::allowsClass);
+        if (refused.isEmpty()) {
+            return;
+        }
+        boolean inJdk = refused.values().stream().allMatch(JaasEntry.KERBEROS::equals);
+        throw new SecurityFault(String.join(" and ", refused.keySet())
+                + (refused.size() == 1 ? " names a class that is" : " name classes that are") + " not allowed; add "
+                + String.join(",", new LinkedHashSet<>(refused.values()))
+                + " to the broker setting mirror.sasl.allowed.classes"
+                + (inJdk ? "" : " and the plug-in's jars to mirror.sasl.plugin.path") + ", then restart the broker");
+    }
+
     /** Loads an allowed class without initializing it. */
     Class<?> load(String key, String name) {
         if (!BUILT_IN.contains(name)) {
             recordRequired("mirror.sasl.allowed.classes", name);
             pluginPath.forEach(entry -> recordRequired("mirror.sasl.plugin.path", entry.toAbsolutePath()));
         }
-        if (isRestricted() && !BUILT_IN.contains(name) && !allowed.classes().contains(name)) {
-            throw new SecurityFault(key + " names the class " + name
-                    + ", which is not allowed; add it to the broker setting mirror.sasl.allowed.classes");
-        }
+        checkClasses(Map.of(key, name));
         try {
             return Class.forName(
                     name, false, BUILT_IN.contains(name) ? SecurityPolicy.class.getClassLoader() : plugins());

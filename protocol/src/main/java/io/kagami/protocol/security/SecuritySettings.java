@@ -37,6 +37,9 @@ final class SecuritySettings {
     private final Map<String, Object> values = new HashMap<>();
     private final JaasEntry jaas;
 
+    /** The class names that keys other than {@code sasl.jaas.config} hold. */
+    private final Map<String, String> classes = new TreeMap<>();
+
     /** @throws SecurityFault that lists every invalid value */
     SecuritySettings(Map<String, String> configs, SecurityPolicy policy) {
         this.policy = policy;
@@ -45,24 +48,51 @@ final class SecuritySettings {
         Map<String, String> effective = effective(given);
         List<String> problems = new ArrayList<>();
         SecurityKeys.definitions().forEach((key, definition) -> {
+            String text = effective.get(key);
+            if (text != null && definition.type == ConfigDef.Type.CLASS) {
+                classes.put(key, text);
+                return;
+            }
             try {
-                values.put(
-                        key,
-                        effective.containsKey(key) ? parse(definition, effective.get(key)) : definition.defaultValue);
+                values.put(key, text == null ? definition.defaultValue : parse(definition, text));
             } catch (ConfigException | SecurityFault e) {
                 problems.add(e.getMessage());
             }
         });
-        if (!problems.isEmpty()) {
-            throw new SecurityFault(String.join("; ", problems));
-        }
-        jaas = values.get(SaslConfigs.SASL_JAAS_CONFIG) instanceof Password text ? new JaasEntry(text) : null;
+        jaas = parseJaas(problems);
+        loadClasses(problems);
         given.forEach((key, value) -> {
             if (SecurityKeys.STORE_LOCATIONS.contains(key) && !value.startsWith(SecurityKeys.EMBEDDED)) {
-                policy.file(key, value);
+                SecurityFault.collect(problems, () -> policy.file(key, value));
             }
         });
-        checkResources();
+        SecurityFault.collect(problems, this::checkResources);
+        SecurityFault.throwIfAny(problems);
+    }
+
+    private JaasEntry parseJaas(List<String> problems) {
+        try {
+            return values.get(SaslConfigs.SASL_JAAS_CONFIG) instanceof Password text ? new JaasEntry(text) : null;
+        } catch (SecurityFault e) {
+            problems.add(e.getMessage());
+            return null;
+        }
+    }
+
+    private void loadClasses(List<String> problems) {
+        Map<String, String> named = new TreeMap<>(classes);
+        if (jaas != null) {
+            named.put(SaslConfigs.SASL_JAAS_CONFIG, jaas.module());
+        }
+        SecurityFault.collect(problems, () -> policy.checkClasses(named));
+        classes.forEach((key, name) -> {
+            if (policy.allowsClass(name)) {
+                SecurityFault.collect(problems, () -> values.put(key, policy.load(key, name)));
+            }
+        });
+        if (jaas != null && policy.allowsClass(jaas.module())) {
+            SecurityFault.collect(problems, () -> jaas.checkModule(policy));
+        }
     }
 
     /** The keys that are set. A blank value means unset, except that it turns the host name check off. */
@@ -88,9 +118,6 @@ final class SecuritySettings {
     }
 
     private Object parse(ConfigDef.ConfigKey definition, String text) {
-        if (definition.type == ConfigDef.Type.CLASS) {
-            return policy.load(definition.name, text);
-        }
         if (definition.name.equals(SaslConfigs.SASL_KERBEROS_KINIT_CMD)
                 && policy.isRestricted()
                 && !text.equals(SaslConfigs.DEFAULT_KERBEROS_KINIT_CMD)) {
@@ -106,20 +133,19 @@ final class SecuritySettings {
 
     /** Checks the files, URLs and JAAS options of a login. It runs again before each one, since links can change. A store is checked again when it is read. */
     void checkResources() {
+        List<String> problems = new ArrayList<>();
         given.forEach((key, value) -> {
             if (isFile(key)) {
-                policy.file(key, value);
+                SecurityFault.collect(problems, () -> policy.file(key, value));
             } else if (isUrl(key)) {
-                checkUrl(key, value);
+                SecurityFault.collect(problems, () -> checkUrl(key, value));
             }
         });
         if (jaas != null) {
-            jaas.check(
-                    policy,
-                    values.values().stream()
-                            .anyMatch(value -> value instanceof Class<?> type
-                                    && !type.getName().startsWith("org.apache.kafka.")));
+            boolean plugin = classes.values().stream().anyMatch(name -> !name.startsWith("org.apache.kafka."));
+            SecurityFault.collect(problems, () -> jaas.checkOptions(policy, plugin));
         }
+        SecurityFault.throwIfAny(problems);
     }
 
     private static boolean isFile(String key) {
