@@ -4,10 +4,13 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.config.ClientFile;
+import io.kagami.protocol.config.MirrorMakerFile;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -26,7 +29,38 @@ final class MirrorFile {
      * @param options the pairs of {@code --add-config}
      */
     static MirrorFile read(Path path, Map<String, String> options, boolean brokerPaths, Screen screen) {
-        String text = path == null ? "" : ClientFile.text(path);
+        return parse(path == null ? "" : ClientFile.text(path), path, options, brokerPaths, screen);
+    }
+
+    /**
+     * Reads the file of a new mirror. A MirrorMaker 2 file is refused.
+     *
+     * @param path null if there is no file
+     * @param equivalent receives the mirror file that corresponds to a MirrorMaker 2 file
+     */
+    static MirrorFile readNew(Path path, String mirror, boolean brokerPaths, Screen screen, PrintWriter equivalent) {
+        if (path == null) {
+            return parse("", null, Map.of(), brokerPaths, screen);
+        }
+        String text = ClientFile.text(path);
+        boolean json = text.stripLeading().startsWith("{");
+        Optional<MirrorMakerFile> mirrorMaker = MirrorMakerFile.of(
+                path, json ? ConnectorJson.settings(text, path) : MirrorMakerFile.settings(text, path), mirror);
+        if (mirrorMaker.isPresent()) {
+            mirrorMaker.get().mirrorFile().forEach(equivalent::println);
+            List<String> problems = new ArrayList<>(mirrorMaker.get().errors());
+            problems.add(
+                    "The equivalent mirror file was printed. Save and review it, and pass it with --mirror-config.");
+            throw new Invalid(problems);
+        }
+        if (json) {
+            throw new Refused(path + " is JSON, but not a MirrorMaker 2 connector; write a properties file");
+        }
+        return parse(text, path, Map.of(), brokerPaths, screen);
+    }
+
+    private static MirrorFile parse(
+            String text, Path path, Map<String, String> options, boolean brokerPaths, Screen screen) {
         ClientFile file = new ClientFile(text, path == null ? "" : path.toString(), options, brokerPaths);
         file.warnings().forEach(warning -> screen.err().println("Warning: " + warning));
         return new MirrorFile(file, brokerPaths);

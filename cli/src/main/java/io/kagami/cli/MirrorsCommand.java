@@ -260,7 +260,8 @@ final class MirrorsCommand implements Callable<Integer> {
         exclude = TopicFilter.split(exclude);
         checkUsage();
         try {
-            return run(MirrorFile.read(mirrorConfig, Map.of(), brokerPaths, screen));
+            return run(
+                    MirrorFile.readNew(mirrorConfig, mirror, brokerPaths, screen, json ? screen.err() : screen.out()));
         } catch (MirrorFile.Invalid e) {
             if (json && action.create) {
                 MirrorResponse refusal =

@@ -152,6 +152,80 @@ class ConfigurationFilesIT {
                 .contains("orders", "pay-eu");
     }
 
+    @Test
+    void aLibrdkafkaFileIsStoredInTheKeysOfTheJavaClient() throws IOException {
+        String text =
+                """
+                bootstrap.servers=127.0.0.1:%d
+                security.protocol=SASL_SSL
+                sasl.mechanisms=PLAIN
+                sasl.username=reader
+                sasl.password=example-1
+                """
+                        .formatted(Ports.free());
+        assertThat(create(text, StandardCharsets.UTF_8).ok().err()).doesNotContain("example-1");
+        String describe = "configs --describe --entity-type cluster-mirrors --entity-name m --bootstrap-server ";
+        assertThat(Cli.kagami((describe + destination.bootstrap()).split(" "))
+                        .ok()
+                        .out())
+                .containsPattern("sasl.jaas.config +\\(hidden\\)")
+                .containsPattern("sasl.mechanism +PLAIN");
+    }
+
+    @Test
+    void theFilePrintedForMirrorMakerMirrorsItsTopics() throws IOException {
+        String text =
+                """
+                clusters=east,west
+                east.bootstrap.servers=%s
+                west.bootstrap.servers=%s
+                east->west.enabled=true
+                east->west.topics=orders.*
+                replication.factor=3
+                """
+                        .formatted(source.bootstrap(), destination.bootstrap());
+        Cli.Result refused = create(text, StandardCharsets.UTF_8);
+        assertThat(refused.exitCode()).isEqualTo(1);
+        assertThat(refused.err().lines().filter(line -> line.matches(".*mirror.properties:\\d: .*")))
+                .hasSize(6)
+                .last()
+                .asString()
+                .contains(":6: replication.factor", "default.replication.factor");
+        create(refused.out(), StandardCharsets.UTF_8).ok();
+        assertMirrors("orders");
+    }
+
+    @Test
+    void anMskIamFileGetsAllItsBrokerSettingsAtOnce() throws IOException {
+        Cli.Result refused = create(
+                "security.protocol=SASL_SSL",
+                "sasl.mechanism=AWS_MSK_IAM",
+                "sasl.jaas.config=software.amazon.msk.auth.iam.IAMLoginModule required;",
+                "sasl.client.callback.handler.class=software.amazon.msk.auth.iam.IAMClientCallbackHandler");
+        assertThat(refused.exitCode()).isEqualTo(1);
+        assertThat(refused.err().lines().skip(1))
+                .singleElement()
+                .asString()
+                .contains(
+                        "mirror.properties:5: ",
+                        "iam.IAMLoginModule",
+                        "iam.IAMClientCallbackHandler",
+                        "mirror.sasl.allowed.classes",
+                        "mirror.sasl.plugin.path");
+    }
+
+    @Test
+    void theErrorsOfTheBrokerComeInTheOrderOfTheirLines() throws IOException {
+        assertThat(create("topic.include=a", "fetch.min.bytes=x", "bad.batch.policy=y")
+                        .err()
+                        .lines()
+                        .skip(1))
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("mirror.properties:2: topic.include "),
+                        line -> assertThat(line).contains("mirror.properties:3: fetch.min.bytes "),
+                        line -> assertThat(line).contains("mirror.properties:4: bad.batch.policy "));
+    }
+
     private Cli.Result create(String... lines) throws IOException {
         return create(
                 "bootstrap.servers=" + source.bootstrap() + "\n" + String.join("\n", lines), StandardCharsets.UTF_8);

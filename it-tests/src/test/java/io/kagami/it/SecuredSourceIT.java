@@ -271,6 +271,78 @@ class SecuredSourceIT {
                 .contains("demo-" + user, "Every record batch is identical on source and destination");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"rd-scram", "plain", "oauth", "rd-kerberos", "rd-files", "rd-pem"})
+    void aLibrdkafkaFileServesTheMirrorAndTheCommandLine(String user) throws Exception {
+        String name = "librdkafka-" + user;
+        boolean mutualTls = user.equals("rd-files") || user.equals("rd-pem");
+        source.topicFor(mutualTls ? "CN=client" : user, name);
+        String text = "metadata.broker.list="
+                + source.endpoint(mutualTls ? "MTLS" : "SASL_SSL").address()
+                + "\nsecurity.protocol=" + (mutualTls ? "ssl" : "sasl_ssl")
+                + "\nqueued.min.messages=1000\n"
+                + (user.equals("rd-pem")
+                        ? "ssl.ca.pem=" + source.ca().root().certificatePem().replace("\n", "\\n")
+                        : "ssl.ca.location=" + file(source.ca().root().certificatePem()))
+                + "\n" + librdkafkaLogin(user) + "\n";
+
+        assertThat(cli("topics", "--list", "--command-config", file(text)).ok().out())
+                .contains(name);
+        kagami.run("mirrors --create --mirror " + name, "--mirror-config", file(text + "topics.include=" + name))
+                .ok();
+        kagami.run(
+                        "configs --alter --entity-type cluster-mirrors --entity-name " + name,
+                        "--add-config-file",
+                        file(text))
+                .ok();
+        kagami.assertMirrors(name);
+    }
+
+    private static String librdkafkaLogin(String user) throws Exception {
+        String password = Canary.password(user);
+        return switch (user) {
+            case "plain" -> "sasl.mechanisms=plain\nsasl.username=plain\nsasl.password=" + password;
+            case "rd-scram" -> {
+                password += "\"a' \\t;\\";
+                source.setPassword("SCRAM-SHA-512", user, password);
+                yield "sasl.password=" + password + "\nsasl.mechanisms=SCRAM-SHA-512\nsasl.username=" + user;
+            }
+            case "oauth" ->
+                "sasl.mechanisms=OAUTHBEARER\nsasl.oauthbearer.method=oidc\nsasl.oauthbearer.client.id=oauth\n"
+                        + "sasl.oauthbearer.extensions=cluster=a\nsasl.oauthbearer.client.secret=" + password + "\n"
+                        + TOKEN_URL + "=" + tokens.tokenUrl();
+            case "rd-kerberos" -> {
+                kdc.addPrincipal(user);
+                yield "sasl.kerberos.principal=" + user + "\nsasl.kerberos.keytab="
+                        + brokerFiles.resolve(user + ".keytab");
+            }
+            case "rd-files" ->
+                "ssl.key.location=" + file(clientCertificate.keyPem()) + "\nssl.certificate.location="
+                        + file(clientCertificate.certificatePem());
+            default ->
+                "ssl.key.pem=" + clientCertificate.keyPem().replace("\n", "\\n") + "\nssl.certificate.pem="
+                        + clientCertificate.certificatePem().replace("\n", "\\n");
+        };
+    }
+
+    @Test
+    void theFilePrintedForMirrorMakerLogsIn() throws Exception {
+        source.topicFor("plain", "mm2");
+        Map<String, String> configs = new HashMap<>(Map.of("clusters", "a,b", "a->b.enabled", "true", "topics", "mm2"));
+        login(source.client("SASL_SSL"), "plain").values().forEach((key, value) -> configs.put("a." + key, value));
+        String original = new ClientProperties(configs).write(source.dir()).toString();
+        String printed = kagami.run("mirrors --plan --mirror mm2", "--mirror-config", original)
+                .out();
+        kagami.run("mirrors --create --mirror mm2", "--mirror-config", file(printed))
+                .ok();
+        kagami.assertMirrors("mm2");
+    }
+
+    private static String file(String text) throws IOException {
+        return Files.writeString(Files.createTempFile(source.dir(), "client", ".txt"), text)
+                .toString();
+    }
+
     private static Cli.Result cli(String... args) {
         return AuditedKagami.cli(
                 Map.of(

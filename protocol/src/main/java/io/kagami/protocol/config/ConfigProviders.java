@@ -36,6 +36,11 @@ final class ConfigProviders {
         return key.equals(PREFIX) || key.startsWith(PREFIX + ".");
     }
 
+    boolean supports(String alias) {
+        String declared = configs.get(PREFIX + "." + alias + ".class");
+        return declared == null ? KIND_BY_CLASS.containsValue(alias) : KIND_BY_CLASS.containsKey(declared.strip());
+    }
+
     /** Replaces each reference once; text that a provider returns is not searched for further references. */
     String resolve(String value, Consumer<String> errors) {
         return ConfigTransformer.DEFAULT_PATTERN.matcher(value).replaceAll(reference -> {

@@ -29,6 +29,10 @@ final class ReplicatorKeys {
             refresh.topics.enabled: use topics.include, which also selects topics created later
             tasks.max: set mirror.num.replica.fetchers on the broker
             clusters source.cluster.alias target.cluster.alias: remove it and set bootstrap.servers to the source cluster
+            fetch.min.bytes request.timeout.ms connections.max.idle.ms: a mirror has the same key, if it needs tuning
+            max.partition.fetch.bytes: use fetch.max.bytes, if the mirror needs tuning
+            fetch.max.bytes: use fetch.response.max.bytes, if the mirror needs tuning
+            fetch.max.wait.ms: use fetch.wait.max.ms, if the mirror needs tuning
             name: pass the mirror's name with --mirror
             replication.factor: %s
             refresh.topics.interval.seconds sync.topic.configs.interval.seconds: %s
@@ -96,9 +100,21 @@ final class ReplicatorKeys {
         if (known.contains(bare)) {
             return "use " + bare + (flow ? "" : " if this is the source cluster, otherwise remove it");
         }
-        return bare.equals("enabled")
-                ? "remove it and create one mirror per flow on its destination cluster"
-                : MIRROR_MAKER.getOrDefault(bare, NOT_NEEDED);
+        return mirrorMakerAdvice(bare);
+    }
+
+    /** For a key without the prefix of its cluster or flow. */
+    static String mirrorMakerAdvice(String key) {
+        if (key.equals("enabled")) {
+            return "remove it and create one mirror per flow on its destination cluster";
+        }
+        if (key.startsWith("transforms") || key.endsWith(".filter.class")) {
+            return "it has no equivalent, as a mirror runs no plug-in and copies every record unchanged";
+        }
+        if (ClientKeys.concernsSecurity(key.replaceFirst("^(admin|consumer)\\.", ""))) {
+            return "it has no equivalent, so check that the mirror's security settings suffice";
+        }
+        return MIRROR_MAKER.getOrDefault(key, NOT_NEEDED);
     }
 
     /** Each line is {@code key key ...: advice}. */
