@@ -186,7 +186,7 @@ class ConfigurationFilesIT {
                         .formatted(source.bootstrap(), destination.bootstrap());
         Cli.Result refused = create(text, StandardCharsets.UTF_8);
         assertThat(refused.exitCode()).isEqualTo(1);
-        assertThat(refused.err().lines().filter(line -> line.matches(".*mirror.properties:\\d: .*")))
+        assertThat(errorLines(refused))
                 .hasSize(6)
                 .last()
                 .asString()
@@ -203,7 +203,7 @@ class ConfigurationFilesIT {
                 "sasl.jaas.config=software.amazon.msk.auth.iam.IAMLoginModule required;",
                 "sasl.client.callback.handler.class=software.amazon.msk.auth.iam.IAMClientCallbackHandler");
         assertThat(refused.exitCode()).isEqualTo(1);
-        assertThat(refused.err().lines().skip(1))
+        assertThat(errorLines(refused))
                 .singleElement()
                 .asString()
                 .contains(
@@ -216,14 +216,18 @@ class ConfigurationFilesIT {
 
     @Test
     void theErrorsOfTheBrokerComeInTheOrderOfTheirLines() throws IOException {
-        assertThat(create("topic.include=a", "fetch.min.bytes=x", "bad.batch.policy=y")
-                        .err()
-                        .lines()
-                        .skip(1))
+        assertThat(errorLines(create("topic.include=a", "fetch.min.bytes=x", "bad.batch.policy=y")))
                 .satisfiesExactly(
                         line -> assertThat(line).contains("mirror.properties:2: topic.include "),
                         line -> assertThat(line).contains("mirror.properties:3: fetch.min.bytes "),
                         line -> assertThat(line).contains("mirror.properties:4: bad.batch.policy "));
+    }
+
+    private static List<String> errorLines(Cli.Result result) {
+        return result.err()
+                .lines()
+                .filter(line -> line.startsWith(dir.toString()))
+                .toList();
     }
 
     private Cli.Result create(String... lines) throws IOException {
