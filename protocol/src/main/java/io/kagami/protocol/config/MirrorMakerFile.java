@@ -94,7 +94,7 @@ public final class MirrorMakerFile {
                 flows.stream().filter(each -> each.isNamed(mirror)).findFirst().orElse(flows.get(0));
         MirrorMakerFile result = new MirrorMakerFile(file, configs, flow);
         flows.stream()
-                .filter(other -> other != flow)
+                .filter(other -> !other.equals(flow))
                 .forEach(other -> result.notes.add("The flow " + other + " needs its own mirror; --mirror "
                         + other.source() + "-" + other.target() + " prints its file."));
         settings.forEach((key, setting) -> result.translate(key, setting.where()));
