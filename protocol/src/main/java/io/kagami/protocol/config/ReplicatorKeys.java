@@ -7,6 +7,9 @@ import java.util.Set;
 
 /** Keys of MirrorMaker 2 and of cluster links, and what corresponds to them in a mirror. */
 final class ReplicatorKeys {
+    static final String REPLICATION_FACTOR = "replication.factor";
+    static final String REPLICAS = "set default.replication.factor on the broker";
+
     private static final String REFRESH = "set mirror.metadata.refresh.interval.ms on the broker";
     private static final String ACLS = "use acls.include and acls.exclude (all ACLs are synced by default)";
     private static final String SAME_NAMES = "remove it, as mirror topics keep their source names";
@@ -26,7 +29,12 @@ final class ReplicatorKeys {
             refresh.topics.enabled: use topics.include, which also selects topics created later
             tasks.max: set mirror.num.replica.fetchers on the broker
             clusters source.cluster.alias target.cluster.alias: remove it and set bootstrap.servers to the source cluster
+            fetch.min.bytes request.timeout.ms connections.max.idle.ms: a mirror has the same key, if it needs tuning
+            max.partition.fetch.bytes: use fetch.max.bytes, if the mirror needs tuning
+            fetch.max.bytes: use fetch.response.max.bytes, if the mirror needs tuning
+            fetch.max.wait.ms: use fetch.wait.max.ms, if the mirror needs tuning
             name: pass the mirror's name with --mirror
+            replication.factor: %s
             refresh.topics.interval.seconds sync.topic.configs.interval.seconds: %s
             sync.topic.acls.enabled sync.topic.acls.interval.seconds: %s
             replication.policy.class replication.policy.separator: %s
@@ -38,7 +46,7 @@ final class ReplicatorKeys {
             emit.heartbeats.interval.seconds emit.offset-syncs.enabled offset.lag.max connector.class key.converter \
             value.converter exactly.once.source.support dedicated.mode.enable.internal.rest: %s
             """
-                    .formatted(REFRESH, ACLS, SAME_NAMES, GROUPS, CONFIGS, NOT_NEEDED));
+                    .formatted(REPLICAS, REFRESH, ACLS, SAME_NAMES, GROUPS, CONFIGS, NOT_NEEDED));
 
     private static final Map<String, String> CLUSTER_LINK = table(
             """
@@ -92,9 +100,21 @@ final class ReplicatorKeys {
         if (known.contains(bare)) {
             return "use " + bare + (flow ? "" : " if this is the source cluster, otherwise remove it");
         }
-        return bare.equals("enabled")
-                ? "remove it and create one mirror per flow on its destination cluster"
-                : MIRROR_MAKER.getOrDefault(bare, NOT_NEEDED);
+        return mirrorMakerAdvice(bare);
+    }
+
+    /** For a key without the prefix of its cluster or flow. */
+    static String mirrorMakerAdvice(String key) {
+        if (key.equals("enabled")) {
+            return "remove it and create one mirror per flow on its destination cluster";
+        }
+        if (key.startsWith("transforms") || key.endsWith(".filter.class")) {
+            return "it has no equivalent, as a mirror runs no plug-in and copies every record unchanged";
+        }
+        if (ClientKeys.concernsSecurity(key.replaceFirst("^(admin|consumer)\\.", ""))) {
+            return "it has no equivalent, so check that the mirror's security settings suffice";
+        }
+        return MIRROR_MAKER.getOrDefault(key, NOT_NEEDED);
     }
 
     /** Each line is {@code key key ...: advice}. */
