@@ -67,7 +67,8 @@ enum BrokerKey {
             "",
             any(ConfigDef.Type.LIST),
             Update.READ_ONLY,
-            "Name of the listener for metadata traffic between nodes. Every controller of a multi-node cluster has it in listeners; a broker may omit it there. Of several names, only the first is opened."),
+            "Name of the listener for metadata traffic between nodes. Every controller of a multi-node cluster has it in listeners;"
+                    + " a broker may omit it there. Of several names, only the first is opened."),
     INTER_BROKER_LISTENER(
             "inter.broker.listener.name",
             "",
@@ -524,7 +525,8 @@ enum BrokerKey {
             "http://127.0.0.1:9464",
             any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
-            "HTTP address of /metrics, /health and the status page. An empty value disables them; port 0 selects a free port. If the default port is in use, the node starts without them and logs a warning."),
+            "HTTP address of /metrics, /health and the status page. An empty value disables them; port 0 selects a free port."
+                    + " If the default port is in use, the node starts without them and logs a warning."),
     METRICS_PER_PARTITION(
             "metrics.per.partition.enable",
             "false",

@@ -218,8 +218,7 @@ public final class FetchHandler implements Handler {
             if (enough || over || bytes >= bytesMin || anyMore(found)) {
                 if (bytes > 0 && !quota.test((int) bytes)) {
                     found.forEach(each -> withholdRecords(each.data()));
-                }
-                if (inRack != null) {
+                } else if (inRack != null) {
                     rackAware.onSent(found);
                 }
                 finish(found);

@@ -99,11 +99,11 @@ public final class RackAwareReader {
                 : FetchReader.failed(wanted, null, Errors.NOT_LEADER_OR_FOLLOWER);
     }
 
-    /** Counts the records of a response, after the quota has let them pass. */
+    /** Counts the records of a response that the quota has let pass. */
     void onSent(List<Found> found) {
         for (Found each : found) {
             if (each.onFollower()) {
-                followerBytes.increment(each.data().records().sizeInBytes());
+                followerBytes.increment(each.bytes());
             }
         }
     }

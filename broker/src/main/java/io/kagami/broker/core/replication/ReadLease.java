@@ -1,6 +1,6 @@
 package io.kagami.broker.core.replication;
 
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 
 /**
  * A follower's permission to serve consumers (KIP-392). The follower holds it while its leader keeps responding in one leader epoch, and
@@ -16,7 +16,7 @@ public final class ReadLease {
     public static final long UNCONFIRMED = -1;
 
     private static final long MARGIN_MS = 1_000;
-    private static final long SUSPENSION_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long SUSPENSION_NANOS = Duration.ofSeconds(30).toNanos();
 
     private record Confirmation(int leaderEpoch, long offer) {}
 
@@ -42,7 +42,8 @@ public final class ReadLease {
 
     /** The leader has responded to a fetch that was sent at this time, if only by omitting the unchanged partition. */
     public void renew(long sentNanos, int fetchWaitMaxMs) {
-        expiresNanos = sentNanos + TimeUnit.MILLISECONDS.toNanos(2 * recentMs(fetchWaitMaxMs));
+        expiresNanos =
+                sentNanos + Duration.ofMillis(2 * recentMs(fetchWaitMaxMs)).toNanos();
     }
 
     /** The log may no longer be a prefix of the leader's. */
