@@ -151,7 +151,10 @@ final class KeyMaterial {
             return List.of(List.copyOf(CertificateFactory.getInstance("X.509").generateCertificates(chain)));
         } catch (IllegalArgumentException | GeneralSecurityException | IOException e) {
             throw new SecurityFault(key + " cannot be loaded: " + e.getMessage() + " Check "
-                    + (encrypted ? "ssl.key.password" : "the PEM text") + "; a PEM key must be RSA, DSA or EC");
+                    + (encrypted ? "ssl.key.password" : "the PEM text") + "; a PEM key must be RSA, DSA or EC"
+                    + (encrypted
+                            ? "; re-encrypt a 3DES key with: openssl pkcs8 -topk8 -v2 aes256 -in OLD.key -out NEW.key"
+                            : ""));
         }
     }
 
