@@ -88,7 +88,7 @@ final class MailboxPoller {
     }
 
     private CompletableFuture<Boolean> connect() {
-        return NettyConnection.connect(options, HostPort.parse(address, -1), loop)
+        return NettyConnection.connectFollowingName(options, HostPort.parse(address, -1), loop)
                 .thenAcceptAsync(opened -> connection = opened, loop)
                 .thenComposeAsync(connected -> poll(), loop);
     }
