@@ -165,9 +165,14 @@ final class JaasFile {
         if (modules.isEmpty() && (!scram || options.isEmpty())) {
             return Optional.empty();
         }
-        return Optional.of(options.entrySet().stream()
+        return Optional.of(entry(mechanism, options));
+    }
+
+    /** The {@code sasl.jaas.config} of a mechanism's login module with these options. */
+    static String entry(String mechanism, Map<String, Object> options) {
+        return options.entrySet().stream()
                 .map(option -> " " + quoted(option.getKey()) + "=" + quoted(String.valueOf(option.getValue())))
-                .collect(Collectors.joining("", module + " required", ";")));
+                .collect(Collectors.joining("", MODULES.get(mechanism) + " required", ";"));
     }
 
     private static String quoted(String text) {
