@@ -4,6 +4,7 @@ import static io.kagami.log.TestBatches.batch;
 import static io.kagami.log.TestBatches.join;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.kagami.log.FaultyDisk.Op;
 import io.kagami.log.disk.FileDisk;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -280,13 +282,20 @@ class StorageRulesTest {
         logs.create(NAME, ID, OPTIONS);
         logs.create(new LogName("t", 1), ID, OPTIONS);
         append(logs.get(NAME).orElseThrow(), 1);
-        disk.hanging = (op, path) -> op == Op.FORCE && path.startsWith(root);
+        // Like a call to a hung disk, join ignores the interrupt that the stop sends.
+        CompletableFuture<Boolean> fails = new CompletableFuture<>();
+        disk.broken = (op, path) -> op == Op.FORCE && path.startsWith(root) && fails.join();
         assertThatThrownBy(() -> logs.closeWithin(2))
                 .isInstanceOf(StorageFault.class)
                 .hasMessageContaining(root.toString());
         assertThat(other.resolve(FileLogDirectory.CLEAN)).exists();
         assertThat(root.resolve(FileLogDirectory.CLEAN)).doesNotExist();
-        disk.released.countDown();
+        fails.complete(false);
+
+        // The abandoned close still writes its checkpoints, and releases the directory's lock last.
+        PartitionLog reopened =
+                await().ignoreException(StorageFault.class).until(() -> open(new FileDisk()), log -> true);
+        assertThat(reopened.view().endOffset()).isEqualTo(2);
     }
 
     @Test
