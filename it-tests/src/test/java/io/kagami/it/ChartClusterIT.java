@@ -221,11 +221,10 @@ class ChartClusterIT {
         List<ChartPod> swapped = pods.subList(1, 3);
         String second = pods.get(1).address();
         swapped.forEach(ChartPod::stop);
-        for (ChartPod pod : swapped) {
-            pod.resolve("");
-        }
         pods.get(1).start(pods.get(2).address());
         pods.get(2).start(second);
+        // Each starts while the other's name still resolves to itself.
+        swapped.forEach(pod -> pod.await("startupProbe"));
         publish(swapped);
         // Node 0 still has the old records, so it reaches each of the two under the other's name.
         swapped.forEach(pod -> pod.await(READY));

@@ -3,7 +3,10 @@ package io.kagami.broker.config;
 import io.kagami.broker.BrokerConfig.HostPort;
 import io.kagami.broker.BrokerConfig.Listener;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -42,6 +45,29 @@ final class Addresses {
 
     static boolean isWildcard(String host) {
         return host.isEmpty() || host.equals("0.0.0.0") || host.equals("::");
+    }
+
+    static boolean isDnsName(String host) {
+        return !host.matches("(?i)localhost|[0-9.]*|.*:.*");
+    }
+
+    /** Whether the addresses of a name lead to a listener and to no other machine. The name of a headless Service has those of all pods. */
+    static boolean reachOnly(List<InetAddress> addresses, String boundHost)
+            throws UnknownHostException, SocketException {
+        List<InetAddress> listening = new ArrayList<>();
+        List<InetAddress> remote = new ArrayList<>();
+        for (InetAddress each : addresses) {
+            boolean local = each.isLoopbackAddress() || NetworkInterface.getByInetAddress(each) != null;
+            if (isWildcard(boundHost) ? local : each.equals(InetAddress.getByName(boundHost))) {
+                listening.add(each);
+            } else if (!local) {
+                remote.add(each);
+            }
+        }
+        // A machine may have a record for an IP version that it does not use.
+        return !listening.isEmpty()
+                && remote.stream()
+                        .noneMatch(each -> each.getClass() == listening.get(0).getClass());
     }
 
     /**

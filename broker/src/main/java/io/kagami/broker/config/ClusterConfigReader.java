@@ -5,7 +5,6 @@ import io.kagami.broker.BrokerConfig.Listener;
 import io.kagami.broker.ConfigFault;
 import io.kagami.raft.RaftConfig;
 import java.net.InetAddress;
-import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.Collections;
@@ -129,8 +128,8 @@ final class ClusterConfigReader {
                 new Membership(Collections.unmodifiableMap(founders), bootstrapServers, bound, address, interBroker));
     }
 
-    private void tolerate(boolean standalone, ConfigFault problem, String consequence) {
-        if (!standalone) {
+    private void tolerate(boolean tolerable, ConfigFault problem, String consequence) {
+        if (!tolerable) {
             throw problem;
         }
         warnings.accept(problem.getMessage() + ". " + consequence);
@@ -185,10 +184,19 @@ final class ClusterConfigReader {
             int nodeId, Map<Integer, HostPort> voters, Optional<Listener> own, Optional<HostPort> advertised) {
         voters.forEach((id, address) -> {
             if (id != nodeId && isOwn(address, own, advertised)) {
-                throw fault.apply(
-                        BrokerKey.QUORUM_VOTERS,
-                        "lists " + address + " as node " + id + ", but that is the controller listener of this node,"
-                                + " whose node.id is " + nodeId);
+                // A pod can get the IP address that another one had, before the DNS record of that one has expired.
+                boolean mayBeStale = Addresses.isDnsName(address.host())
+                        && advertised
+                                .filter(told -> Addresses.isDnsName(told.host()) && !told.equals(address))
+                                .isPresent();
+                tolerate(
+                        mayBeStale,
+                        fault.apply(
+                                BrokerKey.QUORUM_VOTERS,
+                                "lists " + address + " as node " + id
+                                        + ", but that is the controller listener of this node," + " whose node.id is "
+                                        + nodeId),
+                        "Correct one of them, unless the DNS record is about to change");
             }
         });
         List<HostPort> others = listedBootstrapServers().stream()
@@ -238,20 +246,15 @@ final class ClusterConfigReader {
         if (Addresses.isWildcard(address.host())) {
             return true;
         }
-        String boundHost = own.get().address().host();
         try {
-            for (InetAddress each : InetAddress.getAllByName(address.host())) {
-                if (Addresses.isWildcard(boundHost)
-                        ? each.isLoopbackAddress() || NetworkInterface.getByInetAddress(each) != null
-                        : each.equals(InetAddress.getByName(boundHost))) {
-                    return true;
-                }
-            }
+            return Addresses.reachOnly(
+                    List.of(InetAddress.getAllByName(address.host())),
+                    own.get().address().host());
         } catch (UnknownHostException | SocketException e) {
             warnings.accept(
                     "Controller address " + address + " cannot be resolved yet and is taken to be another node");
+            return false;
         }
-        return false;
     }
 
     private HostPort controllerAddress(ListenerReader reader, Listener listener, Optional<HostPort> advertised) {
