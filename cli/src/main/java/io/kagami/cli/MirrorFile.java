@@ -5,6 +5,7 @@ import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.config.ClientFile;
 import io.kagami.protocol.config.MirrorMakerFile;
+import io.kagami.protocol.config.TextFile;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,7 +30,7 @@ final class MirrorFile {
      * @param options the pairs of {@code --add-config}
      */
     static MirrorFile read(Path path, Map<String, String> options, boolean brokerPaths, Screen screen) {
-        return parse(path == null ? "" : ClientFile.text(path), path, options, brokerPaths, screen);
+        return parse(path == null ? "" : TextFile.read(path), path, options, brokerPaths, screen);
     }
 
     /**
@@ -42,7 +43,7 @@ final class MirrorFile {
         if (path == null) {
             return parse("", null, Map.of(), brokerPaths, screen);
         }
-        String text = ClientFile.text(path);
+        String text = TextFile.read(path);
         boolean json = text.stripLeading().startsWith("{");
         Optional<MirrorMakerFile> mirrorMaker = MirrorMakerFile.of(
                 path, json ? ConnectorJson.settings(text, path) : MirrorMakerFile.settings(text, path), mirror);

@@ -3,6 +3,7 @@ package io.kagami.broker.config;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.ConfigFault;
 import io.kagami.protocol.config.ConfigText;
+import io.kagami.protocol.config.JaasText;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +21,6 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.security.auth.login.AppConfigurationEntry;
 import javax.security.auth.login.Configuration;
@@ -165,17 +165,11 @@ final class JaasFile {
         if (modules.isEmpty() && (!scram || options.isEmpty())) {
             return Optional.empty();
         }
-        return Optional.of(options.entrySet().stream()
-                .map(option -> " " + quoted(option.getKey()) + "=" + quoted(String.valueOf(option.getValue())))
-                .collect(Collectors.joining("", module + " required", ";")));
+        return Optional.of(entry(mechanism, options));
     }
 
-    private static String quoted(String text) {
-        return '"'
-                + text.replace("\\", "\\\\")
-                        .replace("\"", "\\\"")
-                        .replace("\n", "\\n")
-                        .replace("\r", "\\r")
-                + '"';
+    /** The {@code sasl.jaas.config} of a mechanism's login module with these options. */
+    static String entry(String mechanism, Map<String, Object> options) {
+        return JaasText.entry(MODULES.get(mechanism), options);
     }
 }

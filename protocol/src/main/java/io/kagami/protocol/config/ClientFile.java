@@ -1,6 +1,5 @@
 package io.kagami.protocol.config;
 
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -40,11 +39,6 @@ public final class ClientFile {
         translation = Librdkafka.translate(written, brokerPaths);
         warnings.addAll(file.warnings());
         warnings.addAll(locate(translation.warnings));
-    }
-
-    /** @throws InvalidConfig if the file cannot be read */
-    public static String text(Path file) {
-        return TextFile.read(file);
     }
 
     /** Values may be secrets. Unmodifiable. */

@@ -163,19 +163,7 @@ final class LibrdkafkaSasl {
     }
 
     private void login(String module) {
-        StringBuilder entry = new StringBuilder(module).append(" required");
-        options.forEach(
-                (name, value) -> entry.append(' ').append(name).append('=').append(quoted(value)));
         List<String> from = sources.isEmpty() ? config.sources.getOrDefault(MECHANISM, List.of(MECHANISM)) : sources;
-        config.put(JAAS, entry + ";", from);
-    }
-
-    private static String quoted(String value) {
-        return '"'
-                + value.replace("\\", "\\\\")
-                        .replace("\"", "\\\"")
-                        .replace("\n", "\\n")
-                        .replace("\r", "\\r")
-                + '"';
+        config.put(JAAS, JaasText.entry(module, options), from);
     }
 }

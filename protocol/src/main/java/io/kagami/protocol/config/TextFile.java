@@ -11,13 +11,13 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /** Reads a small text file in UTF-8, UTF-16 or Latin-1. */
-final class TextFile {
+public final class TextFile {
     private static final int BYTES_MAX = 4 << 20;
     private static final String UTF8_BOM_AS_LATIN1 = "\u00ef\u00bb\u00bf";
 
     private TextFile() {}
 
-    static String read(Path file) {
+    public static String read(Path file) {
         String subject = "configuration file " + ConfigText.escape(file.toString());
         byte[] bytes;
         try (InputStream in = Files.newInputStream(file)) {
