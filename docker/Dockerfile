@@ -5,7 +5,13 @@ COPY . .
 RUN mvn -B -q -pl cli -am package -Dmaven.test.skip=true
 
 FROM eclipse-temurin:17-jre
-RUN useradd --uid 10001 --create-home kagami && mkdir /data && chown kagami /data
+# The Helm chart reads a pod's zone with curl, which not every release of the base image has.
+RUN command -v curl || (apt-get update && apt-get install -y --no-install-recommends curl && rm -r /var/lib/apt/lists/*)
+# A new volume takes the owner of its mount point, so the data directories of Kafka's images exist too.
+# Group 0 is for platforms that assign a user ID.
+RUN useradd --uid 10001 --create-home kagami \
+    && install -d -o kagami -g 0 -m 775 /data /var/lib/kafka /var/lib/kafka/data /bitnami /bitnami/kafka /bitnami/kafka/data \
+    && install -d -o kagami -g 0 -m 1777 /tmp/kafka-logs /tmp/kraft-combined-logs
 COPY --from=build /src/cli/target/kagami /opt/kagami
 COPY docker/kagami.properties /etc/kagami/kagami.properties
 COPY docker/entrypoint.sh /entrypoint.sh

@@ -173,9 +173,20 @@ public final class Broker implements AutoCloseable {
     static Broker start(
             BrokerConfig config, InstantSource clock, BiConsumer<String, Throwable> fatal, UnaryOperator<Disk> dataDisk)
             throws IOException {
+        return start(config, clock, fatal, dataDisk, Map.of());
+    }
+
+    /** @param scramUsers SCRAM credentials by user and mechanism, for users that the metadata lacks */
+    static Broker start(
+            BrokerConfig config,
+            InstantSource clock,
+            BiConsumer<String, Throwable> fatal,
+            UnaryOperator<Disk> dataDisk,
+            Map<String, Map<String, String>> scramUsers)
+            throws IOException {
         Broker broker = new Broker(config, clock, fatal, dataDisk);
         try {
-            broker.start();
+            broker.start(scramUsers);
             return broker;
         } catch (IOException | RuntimeException | Error e) {
             broker.close();
@@ -183,7 +194,7 @@ public final class Broker implements AutoCloseable {
         }
     }
 
-    private void start() throws IOException {
+    private void start(Map<String, Map<String, String>> scramUsers) throws IOException {
         config.warnings().forEach(LOG::warn);
         diskWatch = begun(
                 "disk watch",
@@ -194,7 +205,7 @@ public final class Broker implements AutoCloseable {
                         config.cluster().replicaLagMaxMs(),
                         fatal));
         diskWatch.bindTo(registry);
-        security = begun("security", new BrokerSecurity(config, this::securityState, clock, registry));
+        security = begun("security", new BrokerSecurity(config, this::securityState, scramUsers, clock, registry));
         begun("JVM meters", exposition);
         listen();
         missing.set("opening the metadata in " + config.metadataDir());

@@ -2,6 +2,8 @@ package io.kagami.broker;
 
 import io.kagami.broker.adopt.AdoptionFailed;
 import io.kagami.broker.config.BrokerConfigReader;
+import io.kagami.broker.config.ConfigOverride;
+import io.kagami.broker.config.ImageConfig;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.log.StorageFault;
 import io.kagami.raft.StoreFault;
@@ -17,6 +19,7 @@ import java.text.DecimalFormatSymbols;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -74,20 +77,36 @@ public final class Main {
             err.println(e.getMessage() + "\n" + HELP);
             return USAGE;
         }
+        ImageConfig image = arguments.imageRoot() == null
+                ? null
+                : new ImageConfig(arguments.imageRoot(), System.getenv(), LoggerFactory.getLogger(Main.class)::warn);
+        UnaryOperator<String> explained = image == null ? UnaryOperator.identity() : image::withVariables;
         try {
-            BrokerConfig config = BrokerConfig.load(arguments.file(), arguments.overrides());
-            new ShutdownLoop(Broker.start(config, InstantSource.system(), Main::fatal)).await();
+            new ShutdownLoop(image == null ? start(arguments) : start(arguments, image)).await();
             return OK;
         } catch (ConfigFault | StorageFault | StoreFault | AdoptionFailed e) {
-            err.println("kagami: " + e.getMessage());
+            err.println(explained.apply("kagami: " + e.getMessage()));
         } catch (FileSystemException e) {
             err.println("kagami: " + e.getFile() + " cannot be used: " + reason(e));
         } catch (IOException e) {
-            err.println("kagami: " + e.getMessage());
+            err.println(explained.apply("kagami: " + e.getMessage()));
         } catch (RuntimeException | Error e) {
             LoggerFactory.getLogger(Main.class).error("the broker cannot start", e);
         }
         return FAILED;
+    }
+
+    private static Broker start(ServerArguments arguments) throws IOException {
+        BrokerConfig config = BrokerConfig.load(arguments.file(), arguments.overrides());
+        return Broker.start(config, InstantSource.system(), Main::fatal);
+    }
+
+    private static Broker start(ServerArguments arguments, ImageConfig image) throws IOException {
+        image.secretProperties().forEach(System.getProperties()::putIfAbsent);
+        BrokerConfig config = image.load(
+                arguments.file(),
+                arguments.overrides().stream().map(ConfigOverride::parse).toList());
+        return Broker.start(config, InstantSource.system(), Main::fatal, UnaryOperator.identity(), image.scramUsers());
     }
 
     private static String reason(FileSystemException e) {

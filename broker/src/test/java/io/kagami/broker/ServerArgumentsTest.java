@@ -13,7 +13,8 @@ class ServerArgumentsTest {
     @ParameterizedTest
     @ValueSource(strings = {"f --override a=b", "--config f --override=a=b", "--override a=b --config=f"})
     void theCommandLineTakesEverySpelling(String line) {
-        assertThat(ServerArguments.parse(line.split(" "))).isEqualTo(new ServerArguments(Path.of("f"), List.of("a=b")));
+        assertThat(ServerArguments.parse(line.split(" ")))
+                .isEqualTo(new ServerArguments(Path.of("f"), List.of("a=b"), null));
     }
 
     @ParameterizedTest

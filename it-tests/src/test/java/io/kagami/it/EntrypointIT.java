@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,82 +36,41 @@ class EntrypointIT {
         return image.dryRun(variables, args).out().lines().toList();
     }
 
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            value = {
-                "KAFKA_NUM_PARTITIONS | 3 | num.partitions=${env:KAFKA_NUM_PARTITIONS}",
-                "KAFKA_A_B__C___D | x | a.b_c-d=${env:KAFKA_A_B__C___D}",
-                "CLUSTER_ID | abc | cluster.id=${env:KAFKA_CLUSTER_ID}",
-                "KAFKA_SSL_KEY_PASSWORD | ${file:/run/a:b} | ssl.key.password=${file:/run/a:b}",
-                "KAFKA_CONFIG_PROVIDERS | f | config.providers=f",
-                "KAFKA_SSL_KEYSTORE_FILENAME | k.jks | ssl.keystore.location=SECRETS/k.jks",
-                "KAFKA_SSL_KEYSTORE_CREDENTIALS | c | ssl.keystore.password=${directory:SECRETS:c}",
-                "KAFKA_ADVERTISED_LISTENERS | A://a:1 | listeners=${env:KAFKA_LISTENERS}",
-                "KAFKA_HEAP_OPTS | -Xmx2g | heap=-Xmx2g",
-                "KAFKA_OPTS | -Da=b | jvm=-Da=b"
-            })
-    void aVariableBecomesAConfig(String name, String value, String expected) throws IOException {
-        assertThat(launched(Map.of(name, value), "server"))
-                .contains(expected.replace(
-                        "SECRETS", image.path("etc/kafka/secrets").toString()));
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "KAFKA_VERSION, 4",
-        "KAFKA_JMX_PORT, 9101",
-        "KAFKA_LOG4J_LOGGERS, a=b",
-        "KAFKA_PORT, tcp://10.0.0.1:9092",
-        "KAFKA_UI_SERVICE_HOST, 10.0.0.1",
-        "KAFKA_PORT_9092_TCP_PROTO, tcp"
-    })
-    void otherVariablesAreNoConfigs(String name, String value) throws IOException {
-        assertThat(launched(Map.of(name, value), "server")).doesNotContain("--override");
-    }
-
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            value = {
-                "KAFKA_NUM_PARTITIONS | 3 | true",
-                "KAFKA_ADVERTISED_LISTENERS | HOST://a:9092,NETWORK://b:19092 | true",
-                "KAFKA_ADVERTISED_LISTENERS | PLAINTEXT://a:9092 | false",
-                "KAFKA_LISTENERS | SSL://:9093,PLAINTEXT://:9092 | false",
-                "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP | HOST:SSL,NETWORK:PLAINTEXT | false"
-            })
-    void plaintextIsAllowedForTheDefaultListenersOnly(String name, String value, boolean allowed) throws IOException {
-        assertThat(launched(Map.of(name, value), "server").contains("allow.plaintext=false"))
-                .isEqualTo(!allowed);
-    }
-
     @Test
-    void otherListenersAllowPlaintextOnRequest() throws IOException {
-        String listeners = "PLAINTEXT://:9092";
-        assertThat(launched(Map.of(), "server", "--override", "listeners=" + listeners))
-                .contains("allow.plaintext=false");
-        assertThat(launched(Map.of("KAFKA_LISTENERS", listeners, "KAFKA_ALLOW_PLAINTEXT", "true"), "server"))
-                .filteredOn(word -> word.startsWith("allow.plaintext="))
-                .endsWith("allow.plaintext=${env:KAFKA_ALLOW_PLAINTEXT}");
-        assertThat(launched(Map.of("KAFKA_LISTENERS", listeners), "server", "--config", "own"))
-                .doesNotContain("allow.plaintext=false");
-    }
-
-    @Test
-    void theFileIsTheGivenOneOrTheMountedOneOrTheDefault() throws IOException {
-        assertThat(launched(Map.of(), "server", "--override", "a=b"))
-                .startsWith(
+    void onlyTheServerReadsTheVariables() throws IOException {
+        assertThat(launched(Map.of("KAFKA_SSL_KEY_PASSWORD", "p"), "server", "--config", "own", "--override", "a=b"))
+                .containsExactly(
                         "server",
+                        "--image-root",
+                        image.path("") + "/",
                         "--config",
-                        image.path("etc/kagami/kagami.properties").toString(),
-                        "--override");
-        String mounted = Files.createFile(image.path("mnt/shared/config/server.properties"))
-                .toString();
-        assertThat(launched(Map.of(), "server")).startsWith("server", "--config", mounted);
-        assertThat(launched(Map.of(), "server", "--config", "own")).doesNotContain(mounted);
-        assertThat(launched(Map.of(), "server", "own")).startsWith("server", "own");
+                        "own",
+                        "--override",
+                        "a=b",
+                        "heap=",
+                        "jvm=");
         assertThat(launched(Map.of("KAFKA_NODE_ID", "2"), "mirrors", "--list"))
                 .startsWith("mirrors", "--list", "heap=");
+    }
+
+    @Test
+    void jvmOptionsArePassedWithoutPasswords() throws IOException {
+        Path jaas = Files.createFile(image.path("opt/bitnami/kafka/config/kafka_jaas.conf"));
+        assertThat(launched(
+                        Map.of("KAFKA_HEAP_OPTS", "-Xmx2g", "KAFKA_OPTS", "-Da=b\n -Djavax.net.ssl.keyStorePassword=p"),
+                        "server"))
+                .contains("heap=-Xmx2g", "jvm=-Djava.security.auth.login.config=" + jaas + " -Da=b");
+    }
+
+    @Test
+    void aMissingAgentIsReportedWithItsVariable() throws IOException {
+        Cli.Result result = Cli.run(
+                image.path("entrypoint.sh").toString(),
+                List.of("server"),
+                Map.of("KAFKA_OPTS", "-javaagent:" + image.path("exporter.jar") + "=7071:rules.yml"),
+                30);
+        assertThat(result.exitCode()).isEqualTo(1);
+        assertThat(result.err()).contains("KAFKA_OPTS", "exporter.jar");
     }
 
     @ParameterizedTest

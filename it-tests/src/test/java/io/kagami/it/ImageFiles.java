@@ -77,6 +77,17 @@ final class ImageFiles implements AutoCloseable {
         });
     }
 
+    int awaitExit() throws InterruptedException {
+        assertThat(server.waitFor(60, TimeUnit.SECONDS))
+                .as("the server ends; its log:%n%s", log())
+                .isTrue();
+        return server.exitValue();
+    }
+
+    String commandLine() {
+        return Checkout.read(Path.of("/proc", Long.toString(server.pid()), "cmdline"));
+    }
+
     String log() {
         return Checkout.read(root.resolve("server.log"));
     }
@@ -84,8 +95,7 @@ final class ImageFiles implements AutoCloseable {
     /** Sends SIGTERM to the process that the entry point has become, and returns its exit code. */
     int stop() throws InterruptedException {
         server.destroy();
-        assertThat(server.waitFor(60, TimeUnit.SECONDS)).isTrue();
-        return server.exitValue();
+        return awaitExit();
     }
 
     @Override

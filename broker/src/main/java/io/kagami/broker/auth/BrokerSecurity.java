@@ -33,6 +33,7 @@ import org.apache.kafka.common.acl.AclOperation;
 public final class BrokerSecurity implements AutoCloseable {
     private final Optional<Authorizer> authorizer;
     private final Supplier<SecurityState> state;
+    private final ScramCredentials.Store credentials;
     private final AuthLoop workers = new AuthLoop();
     private final AuditLoop auditWriter;
     private final AuditLog audit;
@@ -44,14 +45,20 @@ public final class BrokerSecurity implements AutoCloseable {
     /**
      * Loads certificates, keytabs and signing keys. The state is not read before the first connection.
      *
+     * @param scramUsers SCRAM credentials by user and mechanism, for users that the state lacks
      * @throws ConfigFault if a listener or the audit log is unusable
      */
     public BrokerSecurity(
-            BrokerConfig broker, Supplier<SecurityState> state, InstantSource clock, MeterRegistry registry) {
+            BrokerConfig broker,
+            Supplier<SecurityState> state,
+            Map<String, Map<String, String>> scramUsers,
+            InstantSource clock,
+            MeterRegistry registry) {
         SecurityConfig config = broker.security();
         requireWritable(config.auditLog().toAbsolutePath(), broker.metadataDir().toAbsolutePath());
         this.authorizer = config.authorizer();
         this.state = state;
+        this.credentials = new ScramUsers(state, scramUsers);
         this.auditWriter = new AuditLoop(config.auditLog());
         this.audit = new AuditLog(auditWriter, clock);
         this.denials = registry.counter("kagami.authorization.denials");
@@ -67,7 +74,7 @@ public final class BrokerSecurity implements AutoCloseable {
             config.listeners().stream()
                     .filter(ListenerSecurityConfig::isSecured)
                     .forEach(listener ->
-                            listeners.put(listener.name(), new SecuredListener(listener, context, new Credentials())));
+                            listeners.put(listener.name(), new SecuredListener(listener, context, credentials)));
         } catch (RuntimeException e) {
             close();
             throw e;
@@ -115,7 +122,7 @@ public final class BrokerSecurity implements AutoCloseable {
         if (config.isSecured()) {
             listeners.put(
                     config.name(),
-                    new SecuredListener(config, context.withRequestBytesMax(requestBytesMax), new Credentials()));
+                    new SecuredListener(config, context.withRequestBytesMax(requestBytesMax), credentials));
         }
         return of(config.name());
     }
@@ -138,18 +145,6 @@ public final class BrokerSecurity implements AutoCloseable {
         workers.close();
         listeners.values().forEach(SecuredListener::close);
         auditWriter.close();
-    }
-
-    private final class Credentials implements ScramCredentials.Store {
-        @Override
-        public Map<String, Map<String, String>> users() {
-            return state.get().credentials();
-        }
-
-        @Override
-        public String decoySeed() {
-            return state.get().decoySeed();
-        }
     }
 
     private record TopicOperation(AclOperation operation, String topic) {}

@@ -55,7 +55,10 @@ public final class BrokerConfigReader {
 
     /** @throws ConfigFault if the file or an override is invalid */
     public static BrokerConfig load(Path file, List<ConfigOverride> overrides) {
-        ServerFile server = ServerFile.read(file, overrides);
+        return load(ServerFile.read(file, overrides), file);
+    }
+
+    static BrokerConfig load(ServerFile server, Path file) {
         BrokerConfig declared = from(server, file.toString());
         List<String> warnings = new ArrayList<>(server.warnings());
         warnings.addAll(FoundingCheck.warnings(declared, server));

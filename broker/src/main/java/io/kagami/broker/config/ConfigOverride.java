@@ -8,9 +8,14 @@ import io.kagami.protocol.config.ConfigText;
  *
  * @param value may contain config provider references
  * @param origin stands in messages where a key of the file has its line, for example the name of a variable
+ * @param literal whether text that looks like a reference is part of the value
  */
-public record ConfigOverride(String key, String value, String origin) {
+public record ConfigOverride(String key, String value, String origin, boolean literal) {
     static final String COMMAND_LINE = "--override";
+
+    public ConfigOverride(String key, String value, String origin) {
+        this(key, value, origin, false);
+    }
 
     /** @throws ConfigFault unless the argument of {@code --override} is {@code key=value} */
     public static ConfigOverride parse(String assignment) {

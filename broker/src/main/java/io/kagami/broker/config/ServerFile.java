@@ -62,20 +62,25 @@ final class ServerFile {
         warnOfUnread(variables);
     }
 
-    /** The last override of a key wins. */
     static ServerFile read(Path path, List<ConfigOverride> overrides) {
+        return new ServerFile(resolve(path, overrides), System.getenv().keySet());
+    }
+
+    /** The values before their review. The last override of a key wins. */
+    static PropertiesFile resolve(Path path, List<ConfigOverride> overrides) {
         Map<String, String> values = new LinkedHashMap<>();
-        Map<String, String> origins = new HashMap<>();
+        Map<String, ConfigOverride> byKey = new HashMap<>();
         for (ConfigOverride override : overrides) {
             values.put(override.key(), override.value());
-            origins.put(override.key(), ConfigText.escape(override.origin()));
+            byKey.put(override.key(), override);
         }
-        boolean readsVariables =
-                overrides.stream().anyMatch(override -> !override.origin().equals(ConfigOverride.COMMAND_LINE));
         try {
-            return new ServerFile(
-                    PropertiesFile.readResolvable(path, values, origins::get, PathValues::namesLiteralDirectory),
-                    readsVariables ? Set.of() : System.getenv().keySet());
+            return PropertiesFile.readResolvable(
+                    path,
+                    values,
+                    key -> ConfigText.escape(byKey.get(key).origin()),
+                    (key, value) -> (byKey.containsKey(key) && byKey.get(key).literal())
+                            || PathValues.namesLiteralDirectory(key, value));
         } catch (InvalidConfig e) {
             throw new ConfigFault(e.getMessage(), e);
         }

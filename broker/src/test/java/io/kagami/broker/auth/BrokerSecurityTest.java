@@ -58,6 +58,7 @@ class BrokerSecurityTest {
         assertThatThrownBy(() -> new BrokerSecurity(
                                 config(protocol, lines),
                                 () -> SecurityState.EMPTY,
+                                Map.of(),
                                 InstantSource.system(),
                                 new SimpleMeterRegistry())
                         .close())
