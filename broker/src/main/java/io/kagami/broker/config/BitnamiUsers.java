@@ -145,9 +145,8 @@ final class BitnamiUsers {
     }
 
     private Users clients() {
-        Optional<Variable> users = variables.get("KAFKA_CLIENT_USERS").or(() -> variables.get("KAFKA_BROKER_USER"));
-        Optional<Variable> passwords =
-                variables.get("KAFKA_CLIENT_PASSWORDS").or(() -> variables.get("KAFKA_BROKER_PASSWORD"));
+        Optional<Variable> users = clientVariable("USER");
+        Optional<Variable> passwords = clientVariable("PASSWORD");
         String origin = users.map(Variable::name).orElse("KAFKA_CLIENT_USERS") + " and "
                 + passwords.map(Variable::name).orElse("KAFKA_CLIENT_PASSWORDS");
         List<String> secrets = passwords.map(BitnamiUsers::words).orElse(List.of());
@@ -161,6 +160,13 @@ final class BitnamiUsers {
             byName.put(names.get(i), secrets.get(i));
         }
         return new Users(byName, origin);
+    }
+
+    /** Earlier Bitnami images had the other two names. */
+    private Optional<Variable> clientVariable(String kind) {
+        return Stream.of("KAFKA_CLIENT_" + kind + "S", "KAFKA_CLIENT_" + kind, "KAFKA_BROKER_" + kind)
+                .flatMap(name -> variables.get(name).stream())
+                .findFirst();
     }
 
     private static List<String> words(Variable list) {

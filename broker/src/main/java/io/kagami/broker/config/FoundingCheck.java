@@ -32,8 +32,12 @@ final class FoundingCheck {
             String cause = file.where(ZOOKEEPER) + ": " + ZOOKEEPER
                     + ": Kagami does not use ZooKeeper, so each broker with such a file is a separate cluster of one node";
             String remedy = ". " + QUORUM + ". For a single node, remove " + ZOOKEEPER;
-            if (replicated.isPresent() && isNew(config)) {
-                throw new ConfigFault(cause + ", although " + replicated.get() + " needs several" + remedy);
+            // A single Kafka broker must lower that default, and seldom has a higher ID.
+            Optional<String> several =
+                    replicated.or(() -> Optional.of("Kafka's default offsets.topic.replication.factor=3")
+                            .filter(unused -> config.nodeId() > 1 && !file.sets(BrokerKey.OFFSETS_REPLICAS.key())));
+            if (several.isPresent() && isNew(config)) {
+                throw new ConfigFault(cause + ", although " + several.get() + " needs several" + remedy);
             }
             return List.of(cause + remedy);
         }

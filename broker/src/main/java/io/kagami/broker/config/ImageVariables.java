@@ -39,7 +39,7 @@ final class ImageVariables {
     private static final int FILE_BYTES_MAX = 1 << 20;
 
     /** Bitnami's variables that are not configs. */
-    private static final Pattern BITNAMI = Pattern.compile("KAFKA_((CLIENT_(USERS|PASSWORDS))"
+    private static final Pattern BITNAMI = Pattern.compile("KAFKA_(CLIENT_(USER|PASSWORD)S?"
             + "|(BROKER|INTER_BROKER|CONTROLLER)_(USER|PASSWORD)|CERTIFICATE_PASSWORD"
             + "|TLS_(TYPE|TRUSTSTORE_FILE|(\\w+_)?CLIENT_AUTH)|INITIAL_CONTROLLERS|MOUNTED_CONF_DIR)");
 
@@ -51,19 +51,15 @@ final class ImageVariables {
             "KAFKA_MAX_MESSAGE_BYTES", "message.max.bytes");
 
     /** Each names a file in the secrets directory: a store, or the password of one. */
-    private static final Map<String, String> SECRET_FILES = Map.of(
-            "KAFKA_SSL_KEYSTORE_FILENAME", "ssl.keystore.location",
-            "KAFKA_SSL_TRUSTSTORE_FILENAME", "ssl.truststore.location",
-            "KAFKA_SSL_KEY_CREDENTIALS", "ssl.key.password",
-            "KAFKA_SSL_KEYSTORE_CREDENTIALS", "ssl.keystore.password",
-            "KAFKA_SSL_TRUSTSTORE_CREDENTIALS", "ssl.truststore.password");
+    private static final Pattern SECRET_FILE =
+            Pattern.compile("KAFKA_(LISTENER_NAME_.+_)?SSL_((KEY|TRUST)STORE_(FILENAME|CREDENTIALS)|KEY_CREDENTIALS)");
 
     private static final Set<String> NOT_FOR_THE_BROKER = Set.of("KAFKA_HEAP_OPTS", "KAFKA_OPTS", "KAFKA_VERSION");
 
     /** They configure JMX, Log4j, the format step or the client files of the other images. */
     private static final Pattern WITHOUT_EFFECT = Pattern.compile("KAFKA_((JMX|LOG4J|TOOLS_LOG4J)_.*"
-            + "|GC_LOG_OPTS|JVM_PERFORMANCE_OPTS|HOME|DATA_DIRS|ENABLE_KRAFT|KRAFT_VERSION|SKIP_KRAFT_STORAGE_INIT"
-            + "|CLIENT_(LISTENER|LISTENER_NAME|SASL_MECHANISM)|CFG_MAX_(REQUEST_SIZE|PARTITION_FETCH_BYTES))");
+            + "|GC_LOG_OPTS|JVM_(PERFORMANCE_)?OPTS|HOME|DATA_DIRS|ENABLE_KRAFT|KRAFT_VERSION|SKIP_KRAFT_STORAGE_INIT"
+            + "|CLIENT_(LISTENER|LISTENER_NAME|SASL_MECHANISMS?)|CFG_MAX_(REQUEST_SIZE|PARTITION_FETCH_BYTES))");
 
     /** Kubernetes sets these in every pod of a namespace that has a service named kafka or kafka-something. */
     private static final Pattern SERVICE_LINK =
@@ -102,7 +98,14 @@ final class ImageVariables {
     }
 
     List<String> withoutEffect() {
-        return matching(WITHOUT_EFFECT);
+        return variables.keySet().stream()
+                .filter(name -> isWithoutEffect(name) && get(name).isPresent())
+                .toList();
+    }
+
+    /** In Bitnami's image, {@code KAFKA_LOG_DIR} is the directory of Log4j. */
+    private boolean isWithoutEffect(String name) {
+        return WITHOUT_EFFECT.matcher(name).matches() || (name.equals("KAFKA_LOG_DIR") && isBitnami());
     }
 
     boolean isBitnami() {
@@ -132,21 +135,21 @@ final class ImageVariables {
                         "cluster.id",
                         id.as("cluster.id"),
                         (given, fallback) -> given.value().isEmpty() ? fallback : given));
-        new TreeMap<>(SECRET_FILES).forEach((name, key) -> get(name).ifPresent(file -> {
-            Path path = path(name, secrets, file.value().replaceFirst("^/+", ""));
+        for (String name : matching(SECRET_FILE)) {
+            Path path = path(name, secrets, variables.get(name).value().replaceFirst("^/+", ""));
+            boolean store = name.endsWith("_FILENAME");
             configs.computeIfAbsent(
-                    key,
-                    unset -> new ConfigOverride(
-                            key, key.endsWith(".location") ? path.toString() : read(name, path), name, true));
-        }));
+                    withListenerName(keyOf(name), listeners).replaceFirst("[a-z]+$", store ? "location" : "password"),
+                    key -> new ConfigOverride(key, store ? path.toString() : read(name, path), name, true));
+        }
         return configs.values();
     }
 
-    private static boolean isConfig(String name) {
+    private boolean isConfig(String name) {
         return name.startsWith(PREFIX)
                 && !NOT_FOR_THE_BROKER.contains(name)
-                && !SECRET_FILES.containsKey(name)
-                && !WITHOUT_EFFECT.matcher(name).matches()
+                && !SECRET_FILE.matcher(name).matches()
+                && !isWithoutEffect(name)
                 && !BITNAMI.matcher(name).matches();
     }
 

@@ -6,7 +6,7 @@ import java.util.Set;
 
 /** Decides whether a broker key that only Apache Kafka implements may be ignored in a server file. */
 final class KafkaServerKeys {
-    /** Keys of earlier Kafka releases and of its authorizer. */
+    /** Keys of earlier Kafka releases, and a client key that Kafka's own examples give to brokers. */
     private static final Set<String> OTHERS = Set.of(
             """
             advertised.host.name advertised.port auto.include.jmx.reporter
@@ -14,6 +14,7 @@ final class KafkaServerKeys {
             controlled.shutdown.retry.backoff.ms delegation.token.master.key host.name inter.broker.protocol.version
             leader.imbalance.per.broker.percentage log.message.downconversion.enable log.message.format.version
             log.message.timestamp.difference.max.ms offsets.commit.required.acks port reserved.broker.max.id
+            security.protocol
             """
                     .split("\\s+"));
 
@@ -54,6 +55,7 @@ final class KafkaServerKeys {
                 Optional.of(SECURITY + "Kagami runs no policy or quota plug-ins. Remove it to accept that");
             case "security.providers" ->
                 Optional.of(SECURITY + "Kagami uses the JVM's providers. Register it in java.security instead");
+            case "security.protocol" -> unless(value.equalsIgnoreCase("PLAINTEXT"), PLAINTEXT);
             case "ssl.client.auth" -> unless(value.equalsIgnoreCase("none"), PLAINTEXT);
             case "transaction.state.log.min.isr" ->
                 unless(

@@ -110,6 +110,8 @@ final class ServerFile {
             acceptSynonym(key, value);
         } else if (isListenerSecurity(key) && hasSecuredListener()) {
             reviewListenerKey(key, value);
+        } else if (isSuperseded(key)) {
+            ignored.add(key);
         } else if (VendorKeys.contains(key)) {
             VendorKeys.refusal(key, value)
                     .ifPresentOrElse(
@@ -121,6 +123,21 @@ final class ServerFile {
         } else {
             errors.add(file.where(key) + ": unknown key " + ConfigText.key(key) + "; " + advice(key));
         }
+    }
+
+    /** Whether Kafka ignores the key in favor of the listeners. */
+    private boolean isSuperseded(String key) {
+        return switch (key) {
+            case "port", "host.name" -> outranks(BrokerKey.LISTENERS, key);
+            case "advertised.port", "advertised.host.name" -> outranks(BrokerKey.ADVERTISED_LISTENERS, key);
+            case "security.protocol" -> hasSecuredListener();
+            default -> false;
+        };
+    }
+
+    /** An override never gives way to the file, which may hold only the image's defaults. */
+    private boolean outranks(BrokerKey current, String obsolete) {
+        return sets(current.key()) && (file.isOverridden(current.key()) || !file.isOverridden(obsolete));
     }
 
     private void accept(BrokerKey row, String value) {
@@ -167,7 +184,6 @@ final class ServerFile {
         }
     }
 
-    /** Shows the value as it was written: what a config provider returned may be secret. */
     private static boolean isListenerSecurity(String key) {
         ListenerKey.Name name = ListenerKey.Name.parse(key);
         return name.isTlsOrSasl() || (name.listener() != null && !name.key().startsWith("max.connection"));
@@ -221,6 +237,7 @@ final class ServerFile {
         }
     }
 
+    /** Shows the value as it was written: what a config provider returned may be secret. */
     private void refuseValue(String key, String violation) {
         errors.add(subject(key) + violation + ", not \"" + ConfigText.escape(file.written(key)) + "\"");
     }

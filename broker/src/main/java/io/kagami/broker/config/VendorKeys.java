@@ -28,6 +28,8 @@ final class VendorKeys {
             "confluent.consumer.lag.",
             "confluent.http.server.",
             "confluent.license",
+            "confluent.metadata.server.advertised.listeners",
+            "confluent.metadata.server.listeners",
             "confluent.schema.registry.",
             "confluent.support.",
             "kafka.rest.");

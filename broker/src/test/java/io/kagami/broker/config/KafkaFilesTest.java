@@ -144,6 +144,16 @@ class KafkaFilesTest {
     }
 
     @Test
+    void aFurtherZooKeeperBrokerWithKafkasDefaultReplicationIsAMemberToo() throws IOException {
+        assertThatThrownBy(() -> load("node", ZOOKEEPER, "broker.id=2"))
+                .isInstanceOf(ConfigFault.class)
+                .hasMessageContaining("controller.quorum.voters");
+        assertThat(load("node", ZOOKEEPER, "broker.id=2", "offsets.topic.replication.factor=1")
+                        .nodeId())
+                .isEqualTo(2);
+    }
+
+    @Test
     void everyOtherFileOfAClusterStartsAloneOnlyWithAWarning() throws IOException {
         String replicated = "default.replication.factor=3";
         assertThat(load("node", ZOOKEEPER).warnings())
@@ -235,7 +245,7 @@ class KafkaFilesTest {
     @ParameterizedTest
     @CsvSource({
         "confluent.authorizer.access.rule.providers=CONFLUENT,security",
-        "confluent.metadata.server.listeners=canary,security",
+        "confluent.metadata.server.authentication.method=canary,security",
         "confluent.value.schema.validation=true,security",
         "ldap.java.naming.security.credentials=canary,security",
         "strimzi.authorization.client.id=canary,security",

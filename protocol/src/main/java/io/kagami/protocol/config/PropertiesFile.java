@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -24,6 +25,7 @@ public final class PropertiesFile {
     private final Map<String, String> written = new LinkedHashMap<>();
     private final Map<String, String> origins = new HashMap<>();
     private final Map<String, String> values = new LinkedHashMap<>();
+    private final Set<String> overridden;
     private final List<String> warnings;
     private final List<String> errors;
 
@@ -41,6 +43,7 @@ public final class PropertiesFile {
             origins.put(key, entry.where());
         });
         written.putAll(overrides);
+        overridden = Set.copyOf(overrides.keySet());
         overrides.keySet().forEach(key -> origins.put(key, originOf.apply(key)));
 
         errors = new ArrayList<>(syntax.errors());
@@ -147,6 +150,10 @@ public final class PropertiesFile {
     /** The value before its references were resolved, or null if the key is not set. */
     public String written(String key) {
         return written.get(key);
+    }
+
+    public boolean isOverridden(String key) {
+        return overridden.contains(key);
     }
 
     /** {@code file:line}, or only the file if the key is not set. */
