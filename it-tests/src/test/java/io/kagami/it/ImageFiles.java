@@ -52,6 +52,7 @@ final class ImageFiles implements AutoCloseable {
 
     /** Starts a real server through the entry point. */
     void spawn(Map<String, String> variables) throws IOException {
+        Files.deleteIfExists(path("opt/kagami"));
         Files.createSymbolicLink(path("opt/kagami"), Checkout.distribution());
         environment = variables;
         ProcessBuilder builder = new ProcessBuilder(path("entrypoint.sh").toString(), "server")
@@ -77,7 +78,7 @@ final class ImageFiles implements AutoCloseable {
         });
     }
 
-    int awaitExit() throws InterruptedException {
+    private int awaitExit() throws InterruptedException {
         assertThat(server.waitFor(60, TimeUnit.SECONDS))
                 .as("the server ends; its log:%n%s", log())
                 .isTrue();
