@@ -304,6 +304,8 @@ public final class Broker implements AutoCloseable {
         served = true;
         server.start();
         missing.set(null);
+        QuorumHealth.missingVoters(cluster.quorum(), config.cluster().voters().keySet())
+                .ifPresent(LOG::warn);
         LOG.info("ready: {}", describe());
     }
 

@@ -91,9 +91,7 @@ class SeparateControllersIT {
     @Test
     void controllersWithoutVotersSayHowToFoundTheCluster() {
         try (KagamiCluster cluster = KagamiCluster.stopped("dynamic-quorum", CONTROLLERS.size(), Map.of())) {
-            String voters = CONTROLLERS.stream()
-                    .map(id -> id + "@" + cluster.controllerAddress(id))
-                    .collect(Collectors.joining(","));
+            String voters = voters(cluster);
             List<KagamiProcess> nodes = CONTROLLERS.stream().map(cluster::node).toList();
             for (KagamiProcess node : nodes) {
                 node.configure("controller.quorum.voters", "");
@@ -109,5 +107,30 @@ class SeparateControllersIT {
             cluster.start();
             assertThat(cluster.voters()).containsOnlyKeys(CONTROLLERS);
         }
+    }
+
+    @Test
+    void aNodeThatHasRunAloneSaysThatTheListedVotersMustBeAdded() {
+        try (KagamiCluster cluster = KagamiCluster.stopped("late-voters", CONTROLLERS.size(), Map.of())) {
+            KagamiProcess first = cluster.node(1);
+            first.configure("controller.quorum.voters", "");
+            first.start();
+            first.kill9();
+            assertThat(first.logText()).doesNotContain("add-controller");
+            first.configure("controller.quorum.voters", voters(cluster));
+            cluster.start();
+            assertThat(cluster.voters()).containsOnlyKeys(1);
+            CONTROLLERS.forEach(id -> Eventually.succeeds(
+                    SOON, () -> assertThat(cluster.node(id).logText()).contains("add-controller")));
+            cluster.addVoter(2);
+            cluster.addVoter(3);
+            assertThat(cluster.voters()).containsOnlyKeys(CONTROLLERS);
+        }
+    }
+
+    private static String voters(KagamiCluster cluster) {
+        return CONTROLLERS.stream()
+                .map(id -> id + "@" + cluster.controllerAddress(id))
+                .collect(Collectors.joining(","));
     }
 }

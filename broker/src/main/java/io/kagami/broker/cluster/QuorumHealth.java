@@ -9,6 +9,7 @@ import io.kagami.raft.Quorum;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -50,6 +51,19 @@ public record QuorumHealth(int voters, SortedSet<Integer> replacing, SortedSet<I
         quorum.learners().forEach(learner -> replacing.add(learner.node().id()));
         down.removeAll(replacing);
         return new QuorumHealth(quorum.voters().size(), replacing, down, available);
+    }
+
+    /** Warns if the server file promises more voters than the quorum has, as after a node has first run alone. */
+    public static Optional<String> missingVoters(Quorum quorum, Set<Integer> configured) {
+        SortedSet<Integer> members = new TreeSet<>();
+        quorum.voters().forEach(voter -> members.add(voter.node().id()));
+        quorum.learners().forEach(learner -> members.add(learner.node().id()));
+        return members.size() >= configured.size()
+                ? Optional.empty()
+                : Optional.of("controller.quorum.voters lists the nodes " + configured
+                        + ", but applies only to a new cluster."
+                        + " The voters of this cluster are " + members
+                        + ". Run kafka-metadata-quorum.sh add-controller on each other node that is to vote");
     }
 
     /** The nodes that should vote and cannot. */
