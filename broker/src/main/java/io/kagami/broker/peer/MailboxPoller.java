@@ -9,8 +9,6 @@ import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.Connection;
-import io.kagami.protocol.client.HostPort;
-import io.kagami.protocol.client.NettyConnection;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.platform.Platform;
 import io.netty.channel.EventLoop;
@@ -32,7 +30,7 @@ final class MailboxPoller {
     private static final long BACKOFF_MS = 200;
 
     private final String address;
-    private final ClientOptions options;
+    private final PeerConnection peer;
     private final EventLoop loop;
     private final Supplier<PollNodeMessagesRequest> request;
     private final Consumer<NodeMessage> receiver;
@@ -42,9 +40,6 @@ final class MailboxPoller {
     private long wantedAtNanos;
     private boolean active;
 
-    // Owned by the event loop.
-    private Connection connection;
-
     MailboxPoller(
             String address,
             ClientOptions options,
@@ -53,7 +48,7 @@ final class MailboxPoller {
             Consumer<NodeMessage> receiver,
             PeerProblems problems) {
         this.address = address;
-        this.options = options;
+        this.peer = new PeerConnection(address, options, loop);
         this.loop = loop;
         this.request = request;
         this.receiver = receiver;
@@ -75,26 +70,13 @@ final class MailboxPoller {
     }
 
     private void advance() {
-        if (!isWanted()) {
-            return;
+        if (isWanted()) {
+            peer.call(this::poll).whenCompleteAsync(this::finish, loop);
         }
-        CompletableFuture<Boolean> step;
-        try {
-            step = connection != null && connection.open() ? poll() : connect();
-        } catch (RuntimeException e) {
-            step = CompletableFuture.failedFuture(e);
-        }
-        step.whenCompleteAsync(this::finish, loop);
-    }
-
-    private CompletableFuture<Boolean> connect() {
-        return NettyConnection.connectFollowingName(options, HostPort.parse(address, -1), loop)
-                .thenAcceptAsync(opened -> connection = opened, loop)
-                .thenComposeAsync(connected -> poll(), loop);
     }
 
     /** Completes with whether the node has served the poll. */
-    private CompletableFuture<Boolean> poll() {
+    private CompletableFuture<Boolean> poll(Connection connection) {
         if (connection.version(PrivateApi.POLL_NODE_MESSAGES.key()).isEmpty()) {
             problems.failed(
                     address,

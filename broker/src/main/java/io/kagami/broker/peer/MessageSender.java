@@ -12,8 +12,6 @@ import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.Connection;
-import io.kagami.protocol.client.HostPort;
-import io.kagami.protocol.client.NettyConnection;
 import io.kagami.protocol.client.Reply;
 import io.netty.channel.EventLoop;
 import java.nio.ByteBuffer;
@@ -33,7 +31,7 @@ final class MessageSender {
 
     private final String address;
     private final Kind kind;
-    private final ClientOptions options;
+    private final PeerConnection peer;
     private final EventLoop loop;
     private final Supplier<String> clusterId;
     private final PeerProblems problems;
@@ -44,7 +42,6 @@ final class MessageSender {
     private boolean active;
 
     // Owned by the event loop.
-    private Connection connection;
     private long backoffMs = BACKOFF_MS_MIN;
 
     MessageSender(
@@ -56,7 +53,7 @@ final class MessageSender {
             PeerProblems problems) {
         this.address = address;
         this.kind = kind;
-        this.options = options;
+        this.peer = new PeerConnection(address, options, loop);
         this.loop = loop;
         this.clusterId = clusterId;
         this.problems = problems;
@@ -85,26 +82,12 @@ final class MessageSender {
     }
 
     private void advance() {
-        if (!hasMessages()) {
-            return;
+        if (hasMessages()) {
+            peer.call(this::deliver).whenCompleteAsync((done, failure) -> finish(Causes.of(failure)), loop);
         }
-        CompletableFuture<Void> step;
-        try {
-            step = connection != null && connection.open() ? deliver() : connect();
-        } catch (RuntimeException e) {
-            step = CompletableFuture.failedFuture(e);
-        }
-        step.whenCompleteAsync((done, failure) -> finish(Causes.of(failure)), loop);
     }
 
-    private CompletableFuture<Void> connect() {
-        return NettyConnection.connectFollowingName(options, HostPort.parse(address, -1), loop)
-                .thenAcceptAsync(opened -> connection = opened, loop)
-                // Delivering at once makes a peer that hangs up after the handshake a failure with a backoff.
-                .thenComposeAsync(connected -> deliver(), loop);
-    }
-
-    private CompletableFuture<Void> deliver() {
+    private CompletableFuture<Void> deliver(Connection connection) {
         String ownCluster = clusterId.get();
         NodeMessagesRequest request = new NodeMessagesRequest(ownCluster, kind.code(), takeBatch());
         return connection
