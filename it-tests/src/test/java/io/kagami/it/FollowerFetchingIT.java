@@ -4,19 +4,28 @@ import static io.kagami.it.KagamiCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.it.RackConsumer.Kind;
+import io.kagami.it.security.CertificateAuthority;
 import io.kagami.protocol.PrivateApi;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -26,23 +35,31 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ExtendWith(Sources.class)
 class FollowerFetchingIT {
     private static final String MIRROR = "near";
+    private static final Duration LIBRDKAFKA_LEASE = Duration.ofMinutes(5);
+    private static final short FETCH_WITH_RACK = 11;
 
     private static KagamiCluster cluster;
     private static SourceKafka source;
 
     @BeforeAll
-    static void start(SourceKafka shared) {
+    static void start(SourceKafka shared) throws Exception {
         source = shared;
-        cluster = KagamiCluster.stopped(
-                "follower-fetching",
-                3,
-                Map.of(
-                        "replica.selector.class", "org.apache.kafka.common.replica.RackAwareReplicaSelector",
-                        "default.replication.factor", "3",
-                        "min.insync.replicas", "2",
-                        "auto.leader.rebalance.enable", "false"));
+        // The nodes authenticate as a super user. The clients use PLAINTEXT, so the ACLs of User:ANONYMOUS apply.
+        Map<String, String> config = Map.of(
+                "replica.selector.class", "org.apache.kafka.common.replica.RackAwareReplicaSelector",
+                "broker.session.timeout.ms", "6000",
+                "allow.everyone.if.no.acl.found", "true",
+                "default.replication.factor", "3",
+                "min.insync.replicas", "2",
+                "auto.leader.rebalance.enable", "false");
+        CertificateAuthority ca = new CertificateAuthority(TestDirs.fresh("stores-follower-fetching"), "ca");
+        cluster = SecuredCluster.stopped("follower-fetching", ca, config).nodes();
         cluster.ids().forEach(id -> cluster.node(id).configure("broker.rack", rack(id)));
         heal();
+        Cli.kagami("acls --bootstrap-server %s --add --mirror %s --allow-principal User:ANONYMOUS --operation All"
+                        .formatted(cluster.node(1).bootstrap(), MIRROR)
+                        .split(" "))
+                .ok();
         cluster.node(1).createMirror(MIRROR, source.bootstrap());
     }
 
@@ -62,54 +79,75 @@ class FollowerFetchingIT {
         cluster.awaitInSync();
     }
 
+    /** One kill serves both topics, so that a client's lease has to expire only once. */
     @ParameterizedTest
     @EnumSource
-    void readsAnOrdinaryTopicFromAFollowerAndOutlivesIt(Kind kind) throws IOException {
+    void readsOrdinaryAndMirrorTopicsFromAFollowerAndOutlivesIt(Kind kind) throws IOException {
         kind.assumeInstalled();
-        String topic = "ordinary-" + kind;
-        cluster.createTopic(topic, 1, 3);
-        readAndKill(kind, topic, cluster.bootstrap());
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void readsAMirrorTopicFromAFollowerAndOutlivesIt(Kind kind) throws IOException {
-        kind.assumeInstalled();
-        String topic = "FollowerFetchingIT-" + kind;
-        Fill.create(source.bootstrap(), topic, 1, Map.of());
+        String ordinary = "ordinary-" + kind;
+        String mirrored = "FollowerFetchingIT-" + kind;
+        cluster.createTopic(ordinary, 1, 3);
+        Fill.create(source.bootstrap(), mirrored, 1, Map.of());
         try (Operator operator = new Operator(cluster.node(1))) {
-            operator.done(PrivateApi.START_MIRROR_TOPICS, MIRROR, topic);
+            operator.done(PrivateApi.START_MIRROR_TOPICS, MIRROR, mirrored);
         }
-        readAndKill(kind, topic, source.bootstrap());
+        int follower = followers(ordinary).stream()
+                .filter(followers(mirrored)::contains)
+                .findFirst()
+                .orElseThrow();
+        try (Application local = new Application(kind, ordinary, cluster.bootstrap(), follower);
+                Application remote = new Application(kind, mirrored, source.bootstrap(), follower)) {
+            local.readFromFollower();
+            remote.readFromFollower();
+
+            cluster.node(follower).kill9();
+            Duration timeout = kind.waitsForItsLease() ? SOON.plus(LIBRDKAFKA_LEASE) : SOON;
+            local.writeAndRead(timeout);
+            remote.writeAndRead(timeout);
+        }
     }
 
-    private static void readAndKill(Kind kind, String topic, String writeTo) throws IOException {
-        int follower = followers(topic).get(0);
-        List<String> committed = new ArrayList<>();
-        try (KafkaProducer<byte[], byte[]> producer = Fill.producer(writeTo, Map.of("transactional.id", topic));
-                RackConsumer consumer = RackConsumer.start(kind, cluster.bootstrap(), topic, rack(follower))) {
+    /** A transactional producer, and a consumer in the follower's rack. */
+    private static final class Application implements AutoCloseable {
+        private final String topic;
+        private final int follower;
+        private final KafkaProducer<byte[], byte[]> producer;
+        private final RackConsumer consumer;
+        private final List<String> committed = new ArrayList<>();
+
+        Application(Kind kind, String topic, String writeTo, int follower) throws IOException {
+            this.topic = topic;
+            this.follower = follower;
+            producer = Fill.producer(writeTo, Map.of("transactional.id", topic));
             producer.initTransactions();
-            Runnable round = () -> {
-                transact(producer, topic, "aborted", false);
-                committed.add("committed-" + committed.size());
-                transact(producer, topic, committed.get(committed.size() - 1), true);
-                awaitValues(consumer, committed);
-            };
-            // The first rounds may come from the leader, until the follower has reported that it serves.
+            consumer = RackConsumer.start(kind, cluster.bootstrap(), topic, rack(follower));
+        }
+
+        void readFromFollower() {
+            // The first records may come from the leader, until the follower has reported that it serves.
             double before = followerBytes(follower);
             Eventually.within(SOON).pollInSameThread().until(() -> {
-                round.run();
+                writeAndRead(SOON);
                 return followerBytes(follower) > before;
             });
             double redirected = followerBytes(follower);
-            round.run();
+            writeAndRead(SOON);
             assertThat(followerBytes(follower)).isGreaterThan(redirected);
+        }
 
-            cluster.node(follower).kill9();
-            if (kind.waitsForADeadFollower()) {
-                heal();
+        void writeAndRead(Duration timeout) {
+            String value = "committed-" + committed.size();
+            transact(producer, topic, "aborted", false);
+            transact(producer, topic, value, true);
+            committed.add(value);
+            awaitValues(consumer, committed, timeout);
+        }
+
+        @Override
+        public void close() {
+            try (producer) {
+                consumer.close();
             }
-            round.run();
         }
     }
 
@@ -134,11 +172,92 @@ class FollowerFetchingIT {
 
         double before = followerBytes(near);
         try (RackConsumer consumer = RackConsumer.start(kind, cluster.bootstrap(), topic, rack(near))) {
-            awaitValues(consumer, List.of("first"));
+            awaitValues(consumer, List.of("first"), SOON);
             assertThat(followerBytes(near) - before).isEqualTo((double) committedBytes);
             heal();
-            awaitValues(consumer, List.of("first", "second"));
+            awaitValues(consumer, List.of("first", "second"), SOON);
         }
+    }
+
+    @Test
+    void aFollowerServesOnlyClientsThatMayReadTheTopic() {
+        String topic = "guarded";
+        int follower = createAndAwaitFollower(topic, "value");
+
+        TestAcls.create(cluster.admin(), "ALLOW ANONYMOUS DESCRIBE TOPIC " + topic);
+        Eventually.succeeds(SOON, () -> assertNoRecords(fetch(follower, topic), Errors.TOPIC_AUTHORIZATION_FAILED));
+
+        TestAcls.create(cluster.admin(), "ALLOW ANONYMOUS READ TOPIC " + topic);
+        awaitRecords(follower, topic);
+    }
+
+    @Test
+    void aFollowerThrottlesAClientAboveItsQuota() {
+        String topic = "throttled";
+        int follower = createAndAwaitFollower(topic, "x".repeat(100_000));
+        assertThat(fetch(follower, topic).throttleTimeMs()).isZero();
+
+        setFetchQuota(100.0);
+        try {
+            Eventually.succeeds(SOON, () -> {
+                FetchResponseData response = fetch(follower, topic);
+                assertThat(response.throttleTimeMs()).isPositive();
+                assertNoRecords(response, Errors.NONE);
+            });
+            // The debt is the follower's own: the leader still sends the first batch.
+            assertThat(partition(fetch(cluster.leader(topic, 0), topic))
+                            .records()
+                            .sizeInBytes())
+                    .isPositive();
+        } finally {
+            setFetchQuota(null);
+        }
+        awaitRecords(follower, topic);
+    }
+
+    private static void setFetchQuota(Double bytesPerSecond) {
+        Fill.get(cluster.admin()
+                .alterClientQuotas(List.of(new ClientQuotaAlteration(
+                        new ClientQuotaEntity(Map.of(ClientQuotaEntity.CLIENT_ID, RawKafka.CLIENT_ID)),
+                        List.of(new ClientQuotaAlteration.Op("consumer_byte_rate", bytesPerSecond)))))
+                .all());
+    }
+
+    /** Returns a follower that serves the new topic's only record. */
+    private static int createAndAwaitFollower(String topic, String value) {
+        cluster.createTopic(topic, 1, 3);
+        write(topic, "all", value);
+        int follower = followers(topic).get(0);
+        awaitRecords(follower, topic);
+        return follower;
+    }
+
+    private static void awaitRecords(int id, String topic) {
+        Eventually.within(SOON)
+                .until(() -> partition(fetch(id, topic)).records().sizeInBytes() > 0);
+    }
+
+    private static void assertNoRecords(FetchResponseData response, Errors error) {
+        PartitionData partition = partition(response);
+        assertThat(Errors.forCode(partition.errorCode())).isEqualTo(error);
+        assertThat(partition.preferredReadReplica()).isEqualTo(-1);
+        assertThat(partition.records().sizeInBytes()).isZero();
+    }
+
+    /** Asks one node from its own rack, on a new connection, because a throttled one is not read. */
+    private static FetchResponseData fetch(int id, String topic) {
+        String address = cluster.node(id).bootstrap();
+        try (RawKafka kafka = new RawKafka(address)) {
+            return (FetchResponseData) kafka.send(
+                    RawKafka.address(address),
+                    ApiKeys.FETCH,
+                    FETCH_WITH_RACK,
+                    RawKafka.fetchRequest(topic, 0, 0, 1 << 20).setRackId(rack(id)));
+        }
+    }
+
+    private static PartitionData partition(FetchResponseData response) {
+        return response.responses().get(0).partitions().get(0);
     }
 
     private static void write(String topic, String acks, String value) {
@@ -158,8 +277,10 @@ class FollowerFetchingIT {
         }
     }
 
-    private static void awaitValues(RackConsumer consumer, List<String> expected) {
-        Eventually.within(SOON).pollInSameThread().until(() -> consumer.values().size() >= expected.size());
+    private static void awaitValues(RackConsumer consumer, List<String> expected, Duration timeout) {
+        Eventually.within(timeout)
+                .pollInSameThread()
+                .until(() -> consumer.values().size() >= expected.size());
         assertThat(consumer.values()).isEqualTo(expected);
     }
 

@@ -31,8 +31,8 @@ interface RackConsumer extends AutoCloseable {
                     this + " is not installed; .ci/run -Pfull installs it");
         }
 
-        /** librdkafka 2.0 keeps reconnecting to its preferred replica and asks no other broker. */
-        boolean waitsForADeadFollower() {
+        /** Before 2.1.0, librdkafka stays with an unreachable preferred replica until its fixed lease expires. */
+        boolean waitsForItsLease() {
             return switch (this) {
                 case JAVA -> false;
                 case KCAT -> Cli.run("kcat", List.of("-V")).ok().out().matches("(?s).*librdkafka (1|2\\.0)\\..*");

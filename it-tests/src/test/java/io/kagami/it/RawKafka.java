@@ -32,6 +32,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  * Speaks versions that every source from 2.1.1 on and Kagami know. One thread at a time.
  */
 final class RawKafka implements AutoCloseable {
+    static final String CLIENT_ID = "raw-comparer";
+
     private static final int TIMEOUT_MS = 30_000;
     private static final short FETCH = 10;
     private static final short LIST_OFFSETS = 4;
@@ -98,7 +100,19 @@ final class RawKafka implements AutoCloseable {
 
     /** The records field of a fetch answer as it came: whole batches, and perhaps the beginning of one more. */
     ByteBuffer fetch(InetSocketAddress leader, String topic, int partition, long offset, int bytesMax) {
-        FetchRequestData request = new FetchRequestData()
+        FetchRequestData request = fetchRequest(topic, partition, offset, bytesMax);
+        FetchResponseData answer = (FetchResponseData) send(leader, ApiKeys.FETCH, FETCH, request);
+        require(answer.errorCode(), "Fetch");
+        FetchResponseData.PartitionData data =
+                answer.responses().get(0).partitions().get(0);
+        require(data.errorCode(), "Fetch of " + topic + "-" + partition + " at " + offset);
+        return data.records() == null
+                ? ByteBuffer.allocate(0)
+                : ((MemoryRecords) data.records()).buffer().duplicate();
+    }
+
+    static FetchRequestData fetchRequest(String topic, int partition, long offset, int bytesMax) {
+        return new FetchRequestData()
                 .setReplicaId(-1)
                 .setMaxWaitMs(500)
                 .setMinBytes(1)
@@ -114,14 +128,6 @@ final class RawKafka implements AutoCloseable {
                                 .setFetchOffset(offset)
                                 .setLogStartOffset(-1)
                                 .setPartitionMaxBytes(bytesMax)))));
-        FetchResponseData answer = (FetchResponseData) send(leader, ApiKeys.FETCH, FETCH, request);
-        require(answer.errorCode(), "Fetch");
-        FetchResponseData.PartitionData data =
-                answer.responses().get(0).partitions().get(0);
-        require(data.errorCode(), "Fetch of " + topic + "-" + partition + " at " + offset);
-        return data.records() == null
-                ? ByteBuffer.allocate(0)
-                : ((MemoryRecords) data.records()).buffer().duplicate();
     }
 
     ApiMessage send(InetSocketAddress to, ApiKeys api, short version, ApiMessage request) {
@@ -154,7 +160,7 @@ final class RawKafka implements AutoCloseable {
                 .setRequestApiKey(api.id)
                 .setRequestApiVersion(version)
                 .setCorrelationId(correlationId)
-                .setClientId("raw-comparer");
+                .setClientId(CLIENT_ID);
         short headerVersion = api.requestHeaderVersion(version);
         ObjectSerializationCache cache = new ObjectSerializationCache();
         MessageSizeAccumulator size = new MessageSizeAccumulator();
