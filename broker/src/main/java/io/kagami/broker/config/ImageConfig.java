@@ -23,9 +23,21 @@ public final class ImageConfig {
     private static final Pattern KEY = Pattern.compile("[a-z][\\w-]*(\\.[a-z][\\w-]*)+|\\blisteners(?=:)");
     private static final Pattern SECRET_PROPERTY = Pattern.compile("(?<!\\S)-D([^=\\s]*(?i:password|secret))=(\\S*)");
 
+    /** Where Kafka's images keep their own server files. */
+    private static final List<String> UNREAD_FILES = List.of(
+            "opt/kafka/config/server.properties",
+            "opt/kafka/config/kraft/server.properties",
+            "etc/kafka/docker/server.properties",
+            "etc/kafka/server.properties",
+            "etc/kafka/kraft/server.properties",
+            "etc/kafka/kafka.properties",
+            "bitnami/kafka/config/kraft/server.properties",
+            "opt/bitnami/kafka/config/kraft/server.properties");
+
     private final Path root;
     private final Map<String, String> environment;
     private final Consumer<String> warnings;
+    private Predicate<String> inUsersFile = key -> false;
     private List<ConfigOverride> applied = List.of();
     private Map<String, Map<String, String>> scramUsers = Map.of();
 
@@ -61,6 +73,7 @@ public final class ImageConfig {
         ImageDraft draft =
                 draft(usersFile.orElse(root.resolve("etc/kagami/kagami.properties")), variables, commandLine);
         applied = draft.overrides();
+        inUsersFile = key -> !imageFile && draft.hasForAnyListener(key);
 
         ImageListeners.derive(draft, variables, imageFile);
         ImageListeners.allowPlaintext(draft, variables);
@@ -77,7 +90,9 @@ public final class ImageConfig {
         BrokerConfig config = BrokerConfigReader.load(
                 new ServerFile(ServerFile.resolve(draft.file(), applied), Set.of()), draft.file());
         volumes.check(config, draft);
-        bitnamiFile.filter(file -> imageFile).ifPresent(file -> reportUnread(file, config));
+        if (imageFile) {
+            reportUnread(bitnamiFile, draft, config);
+        }
         return config;
     }
 
@@ -141,14 +156,23 @@ public final class ImageConfig {
         return false;
     }
 
-    /** A node that has run on the image's file keeps it, because Bitnami's could change its ID and directories. */
-    private void reportUnread(Path file, BrokerConfig config) {
-        String message = file + " is read only together with a variable of Bitnami's image; to use it, set"
-                + " KAFKA_MOUNTED_CONF_DIR=" + file.getParent();
-        if (!ClusterReader.isMetadata(config.metadataDir())) {
-            throw new ConfigFault(message);
+    /** A node that has run on the image's file keeps it, because another could change its ID and directories. */
+    private void reportUnread(Optional<Path> bitnamiFile, ImageDraft draft, BrokerConfig config) {
+        Optional<String> unread = bitnamiFile
+                .map(file -> file
+                        + " is read only together with a variable of Bitnami's image; to use it, set KAFKA_MOUNTED_CONF_DIR="
+                        + file.getParent())
+                .or(() -> UNREAD_FILES.stream()
+                        .map(root::resolve)
+                        .filter(Files::exists)
+                        .findFirst()
+                        .map(file ->
+                                file + " is not read; to use it, mount it as /mnt/shared/config/server.properties"));
+        boolean replacedByVariables = bitnamiFile.isEmpty() && draft.overrides(BrokerKey.LISTENERS);
+        if (unread.isPresent() && !replacedByVariables && !ClusterReader.isMetadata(config.metadataDir())) {
+            throw new ConfigFault(unread.get());
         }
-        warnings.accept(message);
+        unread.ifPresent(warnings);
     }
 
     /** The SCRAM credentials of the users in variables, by user and then by mechanism. Set by {@link #load}. */
@@ -183,7 +207,7 @@ public final class ImageConfig {
                         || each.key().equals(key))
                 .filter(each -> !each.origin().equals(ImageListeners.WITHDRAWN))
                 .toList();
-        if (given.isEmpty()) {
+        if (given.isEmpty() && !inUsersFile.test(key)) {
             return Stream.of("The variable for " + ConfigText.key(key) + " is "
                     + ConfigText.escape(ImageVariables.nameOf(key)) + ".");
         }

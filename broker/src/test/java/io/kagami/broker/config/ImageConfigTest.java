@@ -303,4 +303,22 @@ class ImageConfigTest {
         load(variable);
         assertThat(warnings).hasSize(count).allMatch(warning -> warning.contains(volume));
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"opt/kafka/config/server.properties", "etc/kafka/kafka.properties"})
+    void aFileInTheDirectoryOfAnotherImageNeverGivesWayToTheOpenDefaults(String path) throws IOException {
+        write(path, "listeners=SASL_SSL://:9092");
+        assertThatThrownBy(() -> load("A=b")).isInstanceOf(ConfigFault.class).hasMessageContaining(path);
+        load("KAFKA_LISTENERS=HOST://127.0.0.1:1");
+        assertThat(warnings).singleElement().asString().contains(path);
+    }
+
+    @Test
+    void anErrorInAMountedFileSuggestsNoVariable() throws IOException {
+        write("mnt/shared/config/server.properties", "num.partitions=many");
+        assertThatThrownBy(() -> load("A=b"))
+                .isInstanceOfSatisfying(ConfigFault.class, fault -> assertThat(image.withVariables(fault.getMessage()))
+                        .contains("server.properties:1")
+                        .doesNotContain("KAFKA_"));
+    }
 }
