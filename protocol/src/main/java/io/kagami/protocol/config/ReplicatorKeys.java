@@ -33,6 +33,7 @@ final class ReplicatorKeys {
             max.partition.fetch.bytes: use fetch.max.bytes, if the mirror needs tuning
             fetch.max.bytes: use fetch.response.max.bytes, if the mirror needs tuning
             fetch.max.wait.ms: use fetch.wait.max.ms, if the mirror needs tuning
+            isolation.level: set it on the destination's consumers, as a mirror also copies aborted transactions
             name: pass the mirror's name with --mirror
             replication.factor: %s
             refresh.topics.interval.seconds sync.topic.configs.interval.seconds: %s
@@ -56,7 +57,7 @@ final class ReplicatorKeys {
             num.cluster.link.fetchers: set mirror.num.replica.fetchers on the broker
             cluster.link.paused: use kagami mirrors --pause
             link.mode connection.mode: remove it, as the destination always connects to the source
-            mirror.start.offset.spec: remove it, as a mirror starts at the source's log start offset
+            mirror.start.offset.spec: use topics.start.position
             replica.fetch.max.bytes: use fetch.max.bytes
             replica.fetch.min.bytes: use fetch.min.bytes
             replica.fetch.wait.max.ms: use fetch.wait.max.ms
