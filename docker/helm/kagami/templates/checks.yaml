@@ -22,7 +22,10 @@
   {{- $faults = append $faults "ports has the same number twice. Give each listener its own." -}}
 {{- end -}}
 {{- $fixed := include "kagami.fixedConfig" (list $ 0) | fromYaml -}}
-{{- range $key, $_ := .config -}}
+{{- range $key, $value := .config -}}
+  {{- if and (kindIs "float64" $value) (ge (float64 $value) 9007199254740992.0) -}}
+    {{- $faults = append $faults (printf "config sets %s to a number that Helm would round. Put it in quotes." $key) -}}
+  {{- end -}}
   {{- if or (hasKey $fixed $key) (has $key (list "broker.id" "log.dir")) -}}
     {{- $faults = append $faults (printf "config sets %s, which the chart derives from its other values. Remove it from config." $key) -}}
   {{- end -}}

@@ -64,6 +64,17 @@ class ChartIT {
     }
 
     @Test
+    void aNumberThatHelmWouldRoundNeedsQuotes(@TempDir Path dir) throws IOException {
+        Path file = dir.resolve("values.yaml");
+        List<String> render =
+                List.of("template", Chart.DIRECTORY, "--set", Chart.PLAINTEXT, "--values", file.toString());
+        Files.writeString(file, "config: {log.retention.ms: " + Long.MAX_VALUE + "}");
+        assertThat(Cli.run("helm", render).err()).contains("log.retention.ms");
+        Files.writeString(file, "config: {log.retention.ms: '" + Long.MAX_VALUE + "'}");
+        assertThat(Cli.run("helm", render).ok().out()).contains("log.retention.ms=" + Long.MAX_VALUE);
+    }
+
+    @Test
     void aFourthNodeJoinsAsABrokerAndRestartsNoOther(@TempDir Path dir) throws IOException {
         String values = Chart.PLAINTEXT + ",zones.rack=false";
         List<Json> four = Chart.render(values + ",replicas=4");
