@@ -21,6 +21,8 @@ metadata:
   name: {{ $name }}
   labels: {{- include "kagami.labels" . | nindent 4 }}
 spec:
+  # A pod with a lagging replica is not ready but serves clients, and under load that can be every pod.
+  publishNotReadyAddresses: true
   selector: {{- include "kagami.selector" . | nindent 4 }}
   ports:
     - {name: client, port: {{ int .Values.ports.client }}, targetPort: client}

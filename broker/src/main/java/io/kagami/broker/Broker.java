@@ -90,6 +90,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -304,8 +305,7 @@ public final class Broker implements AutoCloseable {
         served = true;
         server.start();
         missing.set(null);
-        QuorumHealth.missingVoters(cluster.quorum(), config.cluster().voters().keySet())
-                .ifPresent(LOG::warn);
+        missingVoters().ifPresent(LOG::warn);
         LOG.info("ready: {}", describe());
     }
 
@@ -368,13 +368,12 @@ public final class Broker implements AutoCloseable {
                             new PageSource(),
                             clock,
                             () -> Platform.nanoTime() / 1_000_000));
-            CatchUp catchUp = new CatchUp(config.nodeId());
             ScrapeServer scrape = begun(
                     "metrics",
                     new ScrapeServer(
                             exposition::text,
                             this::missing,
-                            () -> catchUp.missing(cluster.image(), QuorumHealth.of(cluster)),
+                            () -> CatchUp.missing(config.nodeId(), cluster.image(), cluster.quorum()),
                             this::troubles,
                             page));
             try {
@@ -556,12 +555,19 @@ public final class Broker implements AutoCloseable {
                         .toList();
     }
 
+    private Optional<String> missingVoters() {
+        return QuorumHealth.missingVoters(
+                cluster.quorum(), config.cluster().voters().keySet());
+    }
+
     /** What an operator should know of the data, though clients are served. */
     private List<String> troubles() {
         List<String> troubles = new ArrayList<>(DiskHang.lines(hungDisks.all()));
         troubles.addAll(coordinators.troubles());
         troubles.addAll(ClusterHealth.troubles(cluster.image(), cluster.quorum().problem()));
         troubles.addAll(QuorumHealth.of(cluster).troubles());
+        missingVoters().ifPresent(troubles::add);
+        troubles.addAll(network.channel().problems());
         partitions.fullDisks().describe().ifPresent(troubles::add);
         for (LogDirectory.State each : dataDirectories.states()) {
             List<String> found = new ArrayList<>(each.trouble().stream().toList());

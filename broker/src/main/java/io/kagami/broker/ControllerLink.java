@@ -25,6 +25,7 @@ import org.slf4j.LoggerFactory;
 /** Connects the metadata log to the controller listeners of the other nodes, and says what a starting node waits for. */
 final class ControllerLink implements QuorumLink {
     private static final Logger LOG = LoggerFactory.getLogger(ControllerLink.class);
+    private static final long FIRST_LOGIN_CHECK_SECONDS = 3;
     private static final long FIRST_WARNING_SECONDS = 5;
     private static final long WARN_EVERY_SECONDS = 30;
 
@@ -35,6 +36,8 @@ final class ControllerLink implements QuorumLink {
     private final Consumer<String> onStatus;
     private String clusterId;
     private CompletableFuture<Void> holderProbe;
+    private volatile Optional<String> ownLoginFault = Optional.empty();
+    private long loginCheckDueNanos = Platform.nanoTime() + TimeUnit.SECONDS.toNanos(FIRST_LOGIN_CHECK_SECONDS);
     private long warningDueNanos = Platform.nanoTime() + TimeUnit.SECONDS.toNanos(FIRST_WARNING_SECONDS);
 
     /** @param metadataLost whether the node has logs but no metadata, so that it must not found a cluster */
@@ -89,12 +92,25 @@ final class ControllerLink implements QuorumLink {
         if (!quorum.problem().isEmpty()) {
             reasons.add(0, quorum.problem());
         }
+        checkOwnLogin();
+        ownLoginFault.ifPresent(fault -> reasons.add(
+                0,
+                "The quorum may be healthy but unable to respond to this node, because a connection"
+                        + " to this node's own controller listener fails: " + fault
+                        + ". Correct that first. As this node sees it:"));
         if (metadataLost && quorum.voters().isEmpty()) {
             reasons.add("This node has logs but no metadata, so it only rejoins its cluster and never founds one. If no"
                     + " voter has its metadata directory any more, restore one from a backup and run kagami storage recover"
                     + " on that node, or empty the data directories of all nodes to start a new cluster.");
         }
         report(("waiting for the controller quorum. " + String.join(" ", reasons)).strip());
+    }
+
+    private void checkOwnLogin() {
+        if (Platform.nanoTime() - loginCheckDueNanos >= 0) {
+            loginCheckDueNanos = Platform.nanoTime() + TimeUnit.SECONDS.toNanos(WARN_EVERY_SECONDS);
+            network.checkOwnLogin().thenAccept(fault -> ownLoginFault = fault);
+        }
     }
 
     /** A duplicate that only waited would take over the ID if its holder were restarted meanwhile, so it fails once the holder responds. */

@@ -120,10 +120,13 @@ class SeparateControllersIT {
             first.configure("controller.quorum.voters", voters(cluster));
             cluster.start();
             assertThat(cluster.voters()).containsOnlyKeys(1);
-            CONTROLLERS.forEach(id -> Eventually.succeeds(
-                    SOON, () -> assertThat(cluster.node(id).logText()).contains("add-controller")));
+            CONTROLLERS.forEach(id -> Eventually.succeeds(SOON, () -> assertThat(
+                            cluster.node(id).http("/health/ready").body())
+                    .contains("add-controller")));
             cluster.addVoter(2);
             cluster.addVoter(3);
+            Eventually.succeeds(
+                    SOON, () -> assertThat(first.http("/health/ready").body()).doesNotContain("add-controller"));
             assertThat(cluster.voters()).containsOnlyKeys(CONTROLLERS);
         }
     }

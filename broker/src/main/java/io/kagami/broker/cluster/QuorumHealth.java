@@ -60,10 +60,11 @@ public record QuorumHealth(int voters, SortedSet<Integer> replacing, SortedSet<I
         quorum.learners().forEach(learner -> members.add(learner.node().id()));
         return members.size() >= configured.size()
                 ? Optional.empty()
-                : Optional.of("controller.quorum.voters lists the nodes " + configured
-                        + ", but applies only to a new cluster."
-                        + " The voters of this cluster are " + members
-                        + ". Run kafka-metadata-quorum.sh add-controller on each other node that is to vote");
+                : Optional.of(
+                        "controller.quorum.voters lists the nodes " + configured
+                                + ", but applies only to a new cluster."
+                                + " The voters of this cluster are " + members
+                                + ", and only they store its metadata. Run kafka-metadata-quorum.sh add-controller on each other node, or correct the list.");
     }
 
     /** The nodes that should vote and cannot. */

@@ -15,6 +15,7 @@ import io.kagami.protocol.Request;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityFault;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -147,6 +148,20 @@ public final class ClusterNetwork implements AutoCloseable {
     /** Sends one of the requests of {@link #serve} to a controller listener. This also reaches a node that is not a broker. */
     public CompletionStage<ApiMessage> requestController(String address, ApiMessage request) {
         return channel.request(address, request);
+    }
+
+    /**
+     * Logs in to this node's own controller listener as its peers do, and completes with the reason if that is rejected. Raft responses arrive
+     * there, so a wrong certificate otherwise looks like a lost quorum.
+     */
+    public CompletionStage<Optional<String>> checkOwnLogin() {
+        if (server == null || settings.controllerLogin().equals(ClientSecurity.PLAINTEXT)) {
+            return completedFuture(Optional.empty());
+        }
+        return NodeProbe.probe(channel, null, controllerAddress)
+                .thenApply(result -> result.outcome() == NodeProbe.Outcome.REJECTED
+                        ? Optional.of(result.detail())
+                        : Optional.empty());
     }
 
     /** Whether other brokers connect to this listener. */

@@ -55,20 +55,21 @@ public final class NodeProbe {
                 settings.controllerLogin());
         try (NettyControllerChannel channel = new NettyControllerChannel(settings, () -> clusterId)) {
             List<CompletableFuture<Result>> results = addresses.stream()
-                    .map(address -> Tasks.orTimeout(
-                                    channel.request(
-                                                    address,
-                                                    PrivateMessages.request(
-                                                            PrivateApi.NODE_MESSAGES,
-                                                            new NodeMessagesRequest(
-                                                                    clusterId, Kind.RAFT.code(), List.of())))
-                                            .toCompletableFuture(),
-                                    TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS))
-                            .handle((response, failure) ->
-                                    failure == null ? responded(address, response) : failed(address, failure)))
+                    .map(address -> probe(channel, clusterId, address))
                     .toList();
             return results.stream().map(CompletableFuture::join).toList();
         }
+    }
+
+    /** Never fails. The cluster ID may be null. */
+    static CompletableFuture<Result> probe(NettyControllerChannel channel, String clusterId, String address) {
+        ApiMessage request = PrivateMessages.request(
+                PrivateApi.NODE_MESSAGES, new NodeMessagesRequest(clusterId, Kind.RAFT.code(), List.of()));
+        return Tasks.orTimeout(
+                        channel.request(address, request).toCompletableFuture(),
+                        TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS))
+                .handle((response, failure) ->
+                        failure == null ? responded(address, response) : failed(address, failure));
     }
 
     private static Result responded(String address, ApiMessage message) {
