@@ -3,12 +3,12 @@ package io.kagami.broker.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.cluster.Placement;
-import io.kagami.broker.cluster.QuorumHealth;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.core.cluster.Brokers;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange;
+import io.kagami.raft.Quorum;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
@@ -17,7 +17,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -97,17 +96,16 @@ class ClusterMetersTest {
         change(new ReplicationChange.BrokerUnfenced(1, epoch));
     }
 
-    private List<String> missing(CatchUp catchUp) {
-        return catchUp.missing(cluster.image(), QuorumHealth.of(cluster));
+    private List<String> missing() {
+        return CatchUp.missing(1, cluster.image(), cluster.quorum());
     }
 
     @Test
-    void aNodeHasCaughtUpOnceItsReplicasWereInSync() {
+    void aNodeHasCaughtUpWhileItsReplicasAreInSync() {
         join(2);
         Uuid topic = create("t", 1, 2, 1);
         restart();
-        CatchUp catchUp = new CatchUp(1);
-        assertThat(missing(catchUp)).singleElement().asString().endsWith("t-0");
+        assertThat(missing()).singleElement().asString().endsWith("t-0");
 
         Brokers brokers = cluster.image().brokers();
         change(new ReplicationChange.IsrsChanged(
@@ -117,32 +115,44 @@ class ClusterMetersTest {
                         new PartitionId(topic, 0),
                         cluster.image().topics().get("t").partition(0).partitionEpoch(),
                         Map.of(1, brokers.epoch(1), 2, brokers.epoch(2))))));
-        assertThat(missing(catchUp)).isEmpty();
+        assertThat(missing()).isEmpty();
 
         restart();
-        assertThat(missing(catchUp)).as("after falling behind again").isEmpty();
-        assertThat(missing(new CatchUp(1))).hasSize(1);
+        assertThat(missing()).as("after falling behind again").hasSize(1);
     }
 
     @Test
     void catchingUpWaitsForNoReassignmentAndNoLeaderlessPartition() {
         join(2);
         join(3);
-        PartitionId moving = new PartitionId(create("moving", 1, 2), 0);
+        join(4);
+        PartitionId moving = new PartitionId(create("moving", 1, 4), 0);
         change(new ReplicationChange.PartitionsReassigned(
-                List.of(new ReplicationChange.Reassignment(moving, List.of(2, 1)))));
-        create("leaderless", 1, 3, 1);
-        change(new ReplicationChange.BrokerFenced(1, cluster.image().brokers().epoch(1)));
+                List.of(new ReplicationChange.Reassignment(moving, List.of(4, 1)))));
+        create("leaderless", 1, 3, 2, 1);
+        restart();
+        change(new ReplicationChange.BrokerFenced(2, cluster.image().brokers().epoch(2)));
         change(new ReplicationChange.BrokerFenced(3, cluster.image().brokers().epoch(3)));
         assertThat(gauges()).containsEntry("offline.partitions", 1);
-        assertThat(missing(new CatchUp(1))).isEmpty();
+        assertThat(missing()).isEmpty();
     }
 
     @Test
     void aNodeThatCannotVoteYetHasNotCaughtUp() {
-        QuorumHealth replacing = new QuorumHealth(3, new TreeSet<>(List.of(1)), new TreeSet<>(), 2);
-        assertThat(new CatchUp(1).missing(cluster.image(), replacing)).hasSize(1);
-        assertThat(new CatchUp(2).missing(cluster.image(), replacing)).isEmpty();
+        List<Quorum.Peer> learners = cluster.quorum().voters();
+        Quorum replacing = new Quorum(2, "", 1, false, false, 1, List.of(), learners, List.of(), "");
+        assertThat(CatchUp.missing(1, cluster.image(), replacing)).hasSize(1);
+        assertThat(CatchUp.missing(2, cluster.image(), replacing)).isEmpty();
+    }
+
+    @Test
+    void aNodeThatIsFencedOrHasNoControllerHasNotCaughtUp() {
+        join(2);
+        assertThat(missing()).isEmpty();
+        Quorum cutOff = new Quorum(-1, "", 1, false, true, 1, List.of(), List.of(), "no leader");
+        assertThat(CatchUp.missing(1, cluster.image(), cutOff)).hasSize(1);
+        change(new ReplicationChange.BrokerFenced(1, cluster.image().brokers().epoch(1)));
+        assertThat(missing()).hasSize(1);
     }
 
     @Test
