@@ -80,6 +80,10 @@ class SeparateControllersIT {
             }
             cluster.assertReplicasIdentical();
             assertThat(cluster.voters()).containsOnlyKeys(CONTROLLERS);
+            cluster.ids()
+                    .forEach(id -> Eventually.succeeds(SOON, () -> assertThat(
+                                    cluster.node(id).http("/health/caught-up").statusCode())
+                            .isEqualTo(200)));
             BROKERS.forEach(id -> cluster.node(id).sigterm());
             CONTROLLERS.forEach(id -> cluster.node(id).kill9());
             for (int id : cluster.ids()) {
