@@ -34,6 +34,7 @@ final class Mailboxes {
 
     private final Supplier<? extends ScheduledExecutorService> timers;
     private final Map<String, Mailbox> mailboxes = new HashMap<>();
+    private boolean closed;
 
     Mailboxes(Supplier<? extends ScheduledExecutorService> timers) {
         this.timers = timers;
@@ -61,6 +62,9 @@ final class Mailboxes {
 
     /** Completes as soon as there are messages, or with none after the wait. */
     synchronized CompletionStage<List<NodeMessage>> poll(String address, int maxWaitMs) {
+        if (closed) {
+            return CompletableFuture.completedFuture(List.of());
+        }
         CompletableFuture<List<NodeMessage>> poll = new CompletableFuture<>();
         long waitMs = Math.min(maxWaitMs, WAIT_MS_MAX);
         if (mailboxes.size() >= MAILBOXES_MAX && !mailboxes.containsKey(address)) {
@@ -80,6 +84,17 @@ final class Mailboxes {
             respond(address, mailbox);
         }
         return poll;
+    }
+
+    /** Ends the waiting polls, each of which holds its request's buffer. Call it before the timers stop. */
+    synchronized void close() {
+        closed = true;
+        for (Mailbox mailbox : mailboxes.values()) {
+            if (mailbox.poll != null) {
+                mailbox.poll.complete(List.of());
+            }
+        }
+        mailboxes.clear();
     }
 
     private synchronized void endWait(String address, Mailbox mailbox, CompletableFuture<List<NodeMessage>> poll) {

@@ -165,6 +165,7 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
 
     @Override
     public void close() {
+        mailboxes.close();
         loops.close();
         options.security().logOut();
     }

@@ -46,6 +46,14 @@ class MailboxesTest {
     }
 
     @Test
+    void noPollWaitsAfterTheClose() {
+        CompletableFuture<List<NodeMessage>> waiting = poll();
+        mailboxes.close();
+        assertThat(waiting).isCompletedWithValue(List.of());
+        assertThat(poll()).isCompletedWithValue(List.of());
+    }
+
+    @Test
     void aNewPollReplacesTheWaitingOne() {
         CompletableFuture<List<NodeMessage>> abandoned = poll();
         CompletableFuture<List<NodeMessage>> current = poll();
