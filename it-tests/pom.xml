@@ -69,7 +69,7 @@
             <include>**/*Test.java</include>
             <include>**/*IT.java</include>
           </includes>
-          <!-- the JVMs take one class after the other from a common list -->
+          <!-- the JVMs take one class after the other from a common list; this order starts with the slow packages and ends with the checks of the sources -->
           <forkCount>${test.forks}</forkCount>
           <reuseForks>true</reuseForks>
           <runOrder>reversealphabetical</runOrder>

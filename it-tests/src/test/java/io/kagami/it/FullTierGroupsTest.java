@@ -2,6 +2,8 @@ package io.kagami.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.it.support.Checkout;
+import io.kagami.it.support.Cli;
 import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,6 +2,7 @@ package io.kagami.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.it.support.Checkout;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

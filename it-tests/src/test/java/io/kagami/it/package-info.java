@@ -1,2 +1,2 @@
-/** Promises kept against the real thing: real Kafka sources, real clients, our broker as a user runs it. */
+/** Checks of the whole source tree. The subpackages test the distribution against real Kafka brokers and clients. */
 package io.kagami.it;

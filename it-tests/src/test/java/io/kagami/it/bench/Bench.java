@@ -1,6 +1,6 @@
 package io.kagami.it.bench;
 
-import io.kagami.it.Checkout;
+import io.kagami.it.support.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

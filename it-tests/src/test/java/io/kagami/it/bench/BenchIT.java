@@ -2,7 +2,7 @@ package io.kagami.it.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.it.FullTier;
+import io.kagami.it.support.FullTier;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package io.kagami.it.bench;
 
 import io.kagami.cli.wire.Wire;
-import io.kagami.it.Checkout;
-import io.kagami.it.Ports;
+import io.kagami.it.support.Checkout;
+import io.kagami.it.support.Ports;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;

@@ -1,7 +1,7 @@
 package io.kagami.it.bench;
 
 import io.kagami.cli.demo.ForkedKafka;
-import io.kagami.it.Ports;
+import io.kagami.it.support.Ports;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

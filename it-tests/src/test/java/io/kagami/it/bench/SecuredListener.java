@@ -1,9 +1,9 @@
 package io.kagami.it.bench;
 
 import io.kagami.cli.demo.ForkedKafka;
-import io.kagami.it.Ports;
-import io.kagami.it.security.CertificateAuthority;
-import io.kagami.it.security.Jaas;
+import io.kagami.it.support.Ports;
+import io.kagami.it.support.security.CertificateAuthority;
+import io.kagami.it.support.security.Jaas;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;

@@ -1,2 +1,2 @@
-/** Infrastructure for tests of secured sources: certificates, an OAuth token server, a Kerberos KDC and a SASL plug-in. */
+/** Authentication, authorization and secrets, on the listeners and towards secured sources. */
 package io.kagami.it.security;

@@ -1,0 +1,2 @@
+/** Stock clients and Kafka's own tools against a Kagami broker. */
+package io.kagami.it.clients;

@@ -1,0 +1,2 @@
+/** Clusters of several nodes: replication, growth, administration, recovery and upgrades. */
+package io.kagami.it.cluster;

@@ -1,0 +1,250 @@
+package io.kagami.it.containers;
+
+import static io.kagami.it.support.KagamiCluster.SOON;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kagami.it.containers.Chart.Json;
+import io.kagami.it.support.Eventually;
+import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
+import io.kagami.it.support.Ports;
+import io.kagami.it.support.Reading;
+import io.kagami.it.support.Sources;
+import io.kagami.it.support.SteadyLoad;
+import io.kagami.it.support.TestDirs;
+import io.kagami.it.support.security.Canary;
+import io.kagami.it.support.security.CertificateAuthority;
+import io.kagami.it.support.security.ClientProperties;
+import io.kagami.it.support.security.KeyMaterial;
+import io.kagami.it.support.security.Relay;
+import io.kagami.it.support.security.SecuredKafka;
+import io.kagami.it.support.security.TestAcls;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Runs the rendered chart as three processes. The test's clients use the external listener, through a relay for each pod's Service. */
+@FullTier
+class ChartClusterIT {
+    private static final String READY = "readinessProbe";
+    private static final String ORDERS = "orders";
+    private static final String LOCAL = "local";
+    private static final int PARTITIONS = 3;
+    private static final int RECORDS_PER_BATCH = 5 * PARTITIONS;
+
+    private final String adminPassword = Canary.password("admin");
+    private final String nodePassword = Canary.password("node");
+    private final List<ChartPod> pods = new ArrayList<>();
+    private final List<AutoCloseable> resources = new ArrayList<>();
+    private ClientProperties client;
+    private Admin admin;
+    private int addresses;
+
+    @BeforeEach
+    void render() throws Exception {
+        Chart.assumeInstalled("helm", "kubectl");
+        StringBuilder values = new StringBuilder(Chart.SECURED + ",config.mirror\\.state\\.topic\\.num\\.partitions=3");
+        for (String port : List.of("client", "controller", "broker", "external", "metrics")) {
+            values.append(",ports.").append(port).append('=').append(Ports.free());
+        }
+        List<Integer> external = List.of(Ports.free(), Ports.free(), Ports.free());
+        for (int id = 0; id < 3; id++) {
+            values.append(",external.addresses[%d].host=127.0.0.1,external.addresses[%d].port=%d"
+                    .formatted(id, id, external.get(id)));
+        }
+        List<Json> objects = Chart.render(values.toString());
+
+        CertificateAuthority ca = new CertificateAuthority(TestDirs.fresh("chart-ca"), "chart");
+        KeyMaterial key = ca.issue("kagami", "*.dr-kagami-nodes.kafka.svc.cluster.local", "127.0.0.1");
+        Map<String, Map<String, String>> secrets = Map.of(
+                "kagami-tls",
+                        Map.of(
+                                "tls.key",
+                                key.keyPem(),
+                                "tls.crt",
+                                key.certificatePem(),
+                                "ca.crt",
+                                ca.root().certificatePem()),
+                "kagami-sasl", Map.of("node-password", nodePassword, "admin-password", adminPassword),
+                "kagami-mirror-key",
+                        Map.of("mirror-secrets.key", Base64.getEncoder().encodeToString(new byte[32])));
+        for (int id = 0; id < 3; id++) {
+            ChartPod pod = closing(new ChartPod(objects, id, secrets));
+            pods.add(pod);
+            closing(new Relay(external.get(id)))
+                    .forwardTo(() -> new InetSocketAddress(pod.address(), pod.port("external")));
+        }
+        client = ClientProperties.of(
+                        "bootstrap.servers",
+                        external.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(",")))
+                .with("security.protocol", "SASL_SSL")
+                .with(ca.root().trustStore("PEM"))
+                .sasl("PLAIN", login("kagami-admin", adminPassword));
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        for (int i = resources.size() - 1; i >= 0; i--) {
+            resources.get(i).close();
+        }
+    }
+
+    private <T extends AutoCloseable> T closing(T resource) {
+        resources.add(resource);
+        return resource;
+    }
+
+    private static String login(String user, String password) {
+        return "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"" + user + "\" password=\""
+                + password + "\";";
+    }
+
+    private String newAddress() {
+        return "127.0.33." + ++addresses;
+    }
+
+    /** Tells these pods the current addresses of all. */
+    private void publish(List<ChartPod> to) throws IOException {
+        String hosts = pods.stream()
+                .filter(pod -> pod.address() != null)
+                .map(pod -> pod.address() + " " + pod.host + "\n")
+                .collect(Collectors.joining());
+        for (ChartPod pod : to) {
+            pod.resolve(hosts);
+        }
+    }
+
+    /** The last pod starts first, and each runs before its name resolves. */
+    private void found() throws Exception {
+        for (int id = 2; id >= 0; id--) {
+            pods.get(id).start(newAddress());
+            pods.get(id).await("startupProbe");
+            assertThat(pods.get(id).probe(READY)).isEqualTo(503);
+            assertThat(pods.get(id).probe("livenessProbe")).isEqualTo(200);
+            publish(pods);
+        }
+        pods.forEach(pod -> pod.await(READY));
+        admin = closing(Admin.create(client.configs()));
+        Fill.get(admin.createTopics(List.of(new NewTopic(LOCAL, PARTITIONS, (short) 3)))
+                .all());
+    }
+
+    /** When a pod is ready, the next one may stop at once. */
+    private void replace(ChartPod pod) throws IOException {
+        pod.start(newAddress());
+        publish(pods);
+        pod.await(READY);
+    }
+
+    private void awaitBrokers(Integer... ids) {
+        Eventually.succeeds(
+                SOON, () -> assertThat(Fill.get(admin.describeCluster().nodes()))
+                        .extracting(Node::id)
+                        .containsExactlyInAnyOrder(ids));
+    }
+
+    private static List<String> read(ClientProperties from, int batches) {
+        try (var consumer = Reading.consumer(from.address(), from.configs())) {
+            consumer.assign(IntStream.range(0, PARTITIONS)
+                    .mapToObj(number -> new TopicPartition(ORDERS, number))
+                    .toList());
+            return Reading.poll(consumer, batches * RECORDS_PER_BATCH).stream()
+                    .map(Reading::line)
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    @Test
+    void theNodesMirrorThroughRestartsAndALostVolumeAndFailOver() throws Exception {
+        found();
+        awaitBrokers(0, 1, 2);
+        assertThat(Fill.get(admin.describeCluster().nodes()))
+                .allMatch(node -> node.rack().equals("zone-" + node.id()));
+        try (Admin asNode = Admin.create(
+                client.sasl("PLAIN", login("kagami-node", nodePassword)).configs())) {
+            assertThatThrownBy(() -> asNode.describeCluster().nodes().get())
+                    .hasCauseInstanceOf(SaslAuthenticationException.class);
+        }
+
+        SecuredKafka prod = closing(new SecuredKafka("chart", Sources.NEWEST));
+        prod.scramListener("SASL_SSL");
+        prod.start();
+        Fill.create(prod.plaintext(), ORDERS, PARTITIONS, Map.of());
+        TestAcls.create(
+                prod.admin(),
+                "ALLOW mirror DESCRIBE CLUSTER kafka-cluster",
+                "ALLOW mirror ALL TOPIC *",
+                "ALLOW mirror DESCRIBE GROUP *");
+        String file = prod.scramClient("SASL_SSL", "mirror").write(prod.dir()).toString();
+        ChartPod first = pods.get(0);
+        first.kagami("mirrors", "--create", "--mirror", "prod", "--mirror-config", file)
+                .ok();
+        first.kagami("mirrors", "--start", "--mirror", "prod", "--topics", ORDERS)
+                .ok();
+
+        SteadyLoad load = closing(new SteadyLoad(client, LOCAL, PARTITIONS, 100));
+        load.awaitProgress();
+        for (int id = 2; id >= 0; id--) {
+            pods.get(id).stop();
+            Fill.batches(prod.plaintext(), ORDERS, PARTITIONS, 1);
+            replace(pods.get(id));
+        }
+        load.awaitProgress();
+
+        Process frozen = pods.get(1).loseMachine();
+        resources.add(() -> frozen.destroyForcibly().onExit().join());
+        Fill.batches(prod.plaintext(), ORDERS, PARTITIONS, 1);
+        replace(pods.get(1));
+        List<String> expected = read(ClientProperties.of("bootstrap.servers", prod.plaintext()), 4);
+        assertThat(read(client, 4)).isEqualTo(expected);
+        load.awaitProgress();
+
+        // The node that lost its volume is now needed for the quorum and for min.insync.replicas.
+        prod.process().kill(1);
+        pods.get(2).kill();
+        awaitBrokers(0, 1);
+        first.kagami("mirrors", "--stop", "--mirror", "prod", "--topics", ORDERS)
+                .ok();
+        assertThat(read(client, 4)).isEqualTo(expected);
+        closing(new SteadyLoad(client, ORDERS, PARTITIONS, 100)).awaitProgress();
+        load.stopAndVerify();
+        pods.forEach(pod -> assertThat(Canary.findIn(pod.log())).isEmpty());
+    }
+
+    @Test
+    void aNodeRejoinsAfterTheOthersHaveSwappedTheirAddresses() throws Exception {
+        found();
+        List<ChartPod> swapped = pods.subList(1, 3);
+        String second = pods.get(1).address();
+        swapped.forEach(ChartPod::stop);
+        pods.get(1).start(pods.get(2).address());
+        pods.get(2).start(second);
+        // Each starts while the other's name still resolves to itself.
+        swapped.forEach(pod -> pod.await("startupProbe"));
+        publish(swapped);
+        // Node 0 still has the old records, so it reaches each of the two under the other's name.
+        swapped.forEach(pod -> pod.await(READY));
+
+        publish(pods);
+        Eventually.succeeds(SOON, () -> assertThat(
+                        Fill.get(admin.describeTopics(List.of(LOCAL)).allTopicNames())
+                                .get(LOCAL)
+                                .partitions())
+                .allMatch(partition -> partition.isr().size() == 3));
+    }
+}

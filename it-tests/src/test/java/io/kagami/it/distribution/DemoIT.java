@@ -1,0 +1,77 @@
+package io.kagami.it.distribution;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.it.support.Announce;
+import io.kagami.it.support.Checkout;
+import io.kagami.it.support.Cli;
+import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
+import io.kagami.it.support.Seed;
+import io.kagami.it.support.SourceKafka;
+import io.kagami.it.support.Sources;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** The demo of the README: it starts a real Kafka, mirrors it and proves that all is identical. */
+@ExtendWith(Sources.class)
+class DemoIT {
+    private static final long TIMEOUT_SECONDS = 180;
+
+    @Test
+    void theDemoMirrorsEverythingAndSaysThatItIsIdentical() {
+        Cli.Result result = Cli.run(
+                Checkout.distribution().resolve("bin/kagami").toString(),
+                List.of("demo", "--once"),
+                Map.of(),
+                TIMEOUT_SECONDS);
+        assertIdentical(result);
+    }
+
+    @Test
+    @FullTier
+    void theDemoTakesTheUsersOwnSource(SourceKafka source) {
+        Fill.create(source.bootstrap(), "demo-own", 2, Map.of());
+        Fill.everyKindOfBatch(source.bootstrap(), "demo-own", 2, Seed.random("demo"));
+        Cli.Result result = Cli.run(
+                Checkout.distribution().resolve("bin/kagami").toString(),
+                List.of("demo", "--once", "--source", source.bootstrap()),
+                Map.of(),
+                TIMEOUT_SECONDS);
+        assertIdentical(result);
+        assertThat(result.out()).contains("demo-own");
+    }
+
+    @Test
+    @FullTier
+    void onThreeNodesAGroupContinuesAfterANodeAndTheSourceAreKilled() {
+        Cli.Result result = Cli.run(
+                Checkout.distribution().resolve("bin/kagami").toString(),
+                List.of("demo", "--once", "--nodes", "3"),
+                Map.of(),
+                2 * TIMEOUT_SECONDS);
+        Announce.say(result.out());
+        assertIdentical(result);
+        assertThat(result.out())
+                .containsSubsequence(
+                        "3 Kagami nodes",
+                        "Killed node",
+                        "committed offset 10,300",
+                        "Killed the source",
+                        "Failed over 6 topics",
+                        "continued at offset 10,300");
+    }
+
+    private static void assertIdentical(Cli.Result result) {
+        assertThat(result.exitCode()).as("%s", result).isZero();
+        List<String> table = result.out()
+                .lines()
+                .filter(l -> l.strip().matches(".*\\s\\d[\\d,. ]*\\s.*\\b(yes|no)\\s*$"))
+                .toList();
+        assertThat(table).as("the table in %s", result.out()).isNotEmpty().allMatch(l -> l.strip()
+                .endsWith("yes"));
+        assertThat(result.out()).contains("Every record batch is identical on source and destination");
+    }
+}

@@ -1,0 +1,81 @@
+package io.kagami.it.failover;
+
+import io.kagami.cli.demo.KafkaJars;
+import io.kagami.it.support.Announce;
+import io.kagami.it.support.TestDirs;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+
+/** An application with Kafka Streams 4.4.0 and exactly_once_v2 in a process of its own: {@code streams/Totals.java} of the resources. */
+final class StreamsApp implements AutoCloseable {
+    private static final int STOP_SECONDS = 60;
+
+    private final Process process;
+    private final Path log;
+
+    private StreamsApp(Process process, Path log) {
+        this.process = process;
+        this.log = log;
+    }
+
+    /** Starts it with no state but what the cluster has. */
+    static StreamsApp start(String bootstrap, String name) {
+        try {
+            Path dir = TestDirs.fresh("streams-" + name);
+            Path log = dir.resolve("streams.log");
+            Path program =
+                    Path.of(StreamsApp.class.getResource("/streams/Totals.java").toURI());
+            Path logging = dir.resolve("log4j2.properties");
+            try (InputStream in = KafkaJars.class.getResourceAsStream("/kafka/log4j2.properties")) {
+                Files.copy(in, logging);
+            }
+            Process process = new ProcessBuilder(
+                            Path.of(System.getProperty("java.home"), "bin/java").toString(),
+                            "-Xmx256m",
+                            "-XX:+UseSerialGC",
+                            "-XX:TieredStopAtLevel=1",
+                            "-Dlog4j2.configurationFile=" + logging,
+                            "-cp",
+                            String.join(File.pathSeparator, KafkaJars.classPath("streams-4.4.0", Announce::say)),
+                            program.toString(),
+                            bootstrap,
+                            dir.resolve("state").toString())
+                    .redirectErrorStream(true)
+                    .redirectOutput(log.toFile())
+                    .start();
+            Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly, "end-streams-" + name));
+            return new StreamsApp(process, log);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (URISyntaxException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    void requireAlive() {
+        if (!process.isAlive()) {
+            throw new AssertionError("the application has ended with " + process.exitValue() + ", see " + log);
+        }
+    }
+
+    /** Lets it finish what it has begun. */
+    @Override
+    public void close() {
+        process.destroy();
+        try {
+            if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
+                process.destroyForcibly();
+                throw new AssertionError("the application does not end, see " + log);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
+        }
+    }
+}

@@ -1,0 +1,114 @@
+package io.kagami.it.monitoring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.it.support.Checkout;
+import io.kagami.it.support.Ports;
+import io.kagami.it.support.TestDirs;
+import io.kagami.protocol.JsonText;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/** A Prometheus server with the files of {@code docker/}, changed only in their addresses, paths and durations. */
+final class PrometheusProcess implements AutoCloseable {
+    private final int port = Ports.free();
+    private final HttpClient http = HttpClient.newHttpClient();
+    private final Process process;
+
+    /** @param targets the metrics listeners of three nodes */
+    PrometheusProcess(List<String> targets) throws IOException {
+        Path docker = Checkout.root().resolve("docker");
+        Path dir = TestDirs.fresh("prometheus").toAbsolutePath();
+        Path rules = Files.writeString(
+                dir.resolve("alerts.yml"),
+                Checkout.read(docker.resolve("alerts.yml")).replaceAll("for: \\d+m", "for: 4s"));
+        String config = Checkout.read(docker.resolve("prometheus.yml"))
+                .replace("/etc/prometheus/alerts.yml", rules.toString())
+                .replace("_interval: 10s", "_interval: 2s");
+        for (int i = 0; i < targets.size(); i++) {
+            config = config.replace("kagami" + (i + 1) + ":9464", targets.get(i));
+        }
+        assertThat(config).contains(targets).contains(rules.toString());
+        process = new ProcessBuilder(
+                        "prometheus",
+                        "--config.file=" + Files.writeString(dir.resolve("prometheus.yml"), config),
+                        "--storage.tsdb.path=" + dir.resolve("data"),
+                        "--web.listen-address=127.0.0.1:" + port)
+                .redirectErrorStream(true)
+                .redirectOutput(dir.resolve("prometheus.log").toFile())
+                .start();
+    }
+
+    /** The values of an instant query. Fails with an AssertionError while the server is starting. */
+    List<Double> query(String expression) throws InterruptedException {
+        Object response = get("query?query=" + URLEncoder.encode(expression, StandardCharsets.UTF_8));
+        return list(response, "data", "result").stream()
+                .map(series ->
+                        Double.valueOf(list(series, "value").get(1).toString().replace("Inf", "Infinity")))
+                .toList();
+    }
+
+    /** The alerts in a state, each as {@code name: summary}. */
+    List<String> alerts(String state) throws InterruptedException {
+        return list(get("alerts"), "data", "alerts").stream()
+                .filter(alert -> at(alert, "state").equals(state))
+                .map(alert -> at(alert, "labels", "alertname") + ": " + at(alert, "annotations", "summary"))
+                .toList();
+    }
+
+    /** The queries of all panels of the dashboard, with its variables replaced. */
+    static List<String> dashboardQueries() {
+        Object dashboard =
+                JsonText.read(Checkout.read(Checkout.root().resolve("docker/grafana/dashboards/kagami.json")));
+        return list(dashboard, "panels").stream()
+                .filter(panel -> !at(panel, "type").equals("row"))
+                .flatMap(panel -> list(panel, "targets").stream())
+                .map(target -> at(target, "expr")
+                        .toString()
+                        .replace("$job", "kagami")
+                        .replace("$mirror", ".*")
+                        .replace("$__rate_interval", "1m"))
+                .toList();
+    }
+
+    private static Object at(Object json, String... path) {
+        Object value = json;
+        for (String key : path) {
+            value = ((Map<?, ?>) value).get(key);
+        }
+        return value;
+    }
+
+    private static List<?> list(Object json, String... path) {
+        return (List<?>) at(json, path);
+    }
+
+    private Object get(String path) throws InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/api/v1/" + path))
+                .timeout(Duration.ofSeconds(30))
+                .build();
+        HttpResponse<String> response;
+        try {
+            response = http.send(request, HttpResponse.BodyHandlers.ofString());
+        } catch (IOException e) {
+            throw new AssertionError("Prometheus does not respond", e);
+        }
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+        return JsonText.read(response.body());
+    }
+
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+    }
+}

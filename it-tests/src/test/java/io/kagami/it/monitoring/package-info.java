@@ -1,0 +1,2 @@
+/** Metrics, alert rules, the dashboard and the status page. */
+package io.kagami.it.monitoring;

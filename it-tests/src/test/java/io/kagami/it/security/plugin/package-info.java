@@ -1,5 +1,0 @@
-/**
- * The SASL mechanism TEST_ACCESS_KEY, which tests package as a plug-in jar. It has the structure of AWS_MSK_IAM: loading the login module
- * registers a security provider, and the client obtains its credentials from the plug-in's own callback handler.
- */
-package io.kagami.it.security.plugin;

@@ -1,0 +1,213 @@
+package io.kagami.it.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.it.support.Cli;
+import io.kagami.it.support.Eventually;
+import io.kagami.it.support.Fill;
+import io.kagami.it.support.FormatFixtures;
+import io.kagami.it.support.FullTier;
+import io.kagami.it.support.KagamiCluster;
+import io.kagami.it.support.KagamiProcess;
+import io.kagami.it.support.Operator;
+import io.kagami.it.support.Reading;
+import io.kagami.it.support.security.Jaas;
+import io.kagami.it.support.security.SecuredClients;
+import io.kagami.it.support.security.SecuredKagami;
+import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
+import org.junit.jupiter.api.Test;
+
+/** Opens data directories of each format version. The README beside the fixtures describes their content. */
+class FormatVersionsIT {
+    private static final Duration SOON = Duration.ofSeconds(60);
+
+    @Test
+    void aHealthyDirectoryOpensWholeAndItsMirrorContinues() throws IOException {
+        try (KagamiProcess source = FormatFixtures.open("source");
+                KagamiProcess kagami = FormatFixtures.open("healthy");
+                Admin admin = Fill.admin(kagami.bootstrap());
+                Operator operator = new Operator(kagami)) {
+            for (String topic : List.of("local", "running", "paused", "stopped")) {
+                assertThat(Reading.values(kagami, topic, "read_committed")).containsExactly("a", "b", "c");
+                ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+                var config =
+                        Fill.get(admin.describeConfigs(List.of(resource)).all()).get(resource);
+                assertThat(config.get("max.message.bytes").value()).isEqualTo("500000");
+                assertThat(config.get("segment.ms").value())
+                        .as("dynamic broker default")
+                        .isEqualTo("7200000");
+            }
+            Map.of("readers", "local", "billing", "running").forEach((group, topic) -> assertThat(
+                            Fill.get(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
+                                    .get(new TopicPartition(topic, 0))
+                                    .offset())
+                    .isEqualTo(2));
+
+            // Fencing aborts the open transaction only if the coordinator has loaded it.
+            try (var producer = Fill.producer(kagami.bootstrap(), Map.of("transactional.id", "payer"))) {
+                producer.initTransactions();
+            }
+            Fill.one(kagami.bootstrap(), "payments", "stopped");
+            assertThat(Reading.values(kagami, "payments", "read_uncommitted"))
+                    .containsExactly("a", "b", "c", "committed", "aborted", "open", "served");
+            assertThat(Reading.values(kagami, "payments", "read_committed"))
+                    .containsExactly("a", "b", "c", "committed", "served");
+
+            assertThat(operator.receipts("stopped")).singleElement().satisfies(receipt -> assertThat(receipt)
+                    .containsEntry("mirror", "dr"));
+            FormatFixtures.assertContinues(source, kagami, "dr", "running");
+            assertThat(kagami.states("dr"))
+                    .isEqualTo(Map.of("running-0", "MIRRORING", "paused-0", "PAUSED", "stopped-0", "STOPPED"));
+        }
+    }
+
+    @Test
+    void storedMirrorsThatCannotStartFailAloneAndCanBeAlteredOrDeleted() throws IOException {
+        try (KagamiProcess source = FormatFixtures.open("source");
+                KagamiProcess kagami = FormatFixtures.open("unstartable")) {
+            try (Operator operator = new Operator(kagami)) {
+                assertThat(operator.describe("spaces").sourceStatus()).contains("bootstrap.servers", "commas");
+                assertThat(Reading.values(kagami, "paused", "read_committed")).containsExactly("a", "b", "c");
+                for (String usable : List.of("scheme", "quoted")) {
+                    Eventually.succeeds(
+                            SOON, () -> assertThat(operator.describe(usable).sourceStatus())
+                                    .containsIgnoringCase("refused"));
+                }
+                operator.delete("spaces-empty");
+                operator.delete("scheme");
+            }
+            FormatFixtures.assertContinues(source, kagami, "spaces", "paused");
+            FormatFixtures.assertContinues(source, kagami, "quoted", "running");
+            kagami.restart();
+            assertThat(kagami.mirrors("--list").ok().out())
+                    .contains("spaces", "quoted")
+                    .doesNotContain("spaces-empty", "scheme");
+        }
+    }
+
+    @Test
+    @FullTier
+    void version4KeepsItsVotersAndReplicasAtOtherAddresses() throws Exception {
+        try (KagamiCluster cluster = KagamiCluster.stopped("format-4", 3, Map.of())) {
+            for (int id : cluster.ids()) {
+                FormatFixtures.unzip(4, "node" + id, cluster.node(id));
+            }
+            cluster.start();
+            cluster.awaitInSync();
+            assertThat(cluster.voters()).containsOnlyKeys(1, 2, 3);
+            assertThat(Reading.values(cluster.node(3), "orders", "read_committed"))
+                    .containsExactly("a", "b", "c");
+            cluster.assertReplicasIdentical();
+        }
+    }
+
+    @Test
+    @FullTier
+    void version5KeepsItsMirrorAndAppliesAPendingTruncation() throws Exception {
+        try (KagamiCluster cluster = KagamiCluster.stopped("format-5", 3, Map.of())) {
+            for (int id : cluster.ids()) {
+                FormatFixtures.unzip(5, "node" + id, cluster.node(id));
+            }
+            cluster.start();
+            cluster.awaitInSync();
+            cluster.assertReplicasIdentical();
+            Eventually.succeeds(SOON, () -> assertThat(cluster.node(3).states("dr"))
+                    .isEqualTo(Map.of("restarted-0", "MIRRORING", "stopped-0", "STOPPED")));
+            Fill.one(cluster.bootstrap(), "stopped");
+            assertThat(Reading.values(cluster.node(3), "restarted", "read_committed"))
+                    .containsExactly("a", "b", "c");
+            assertThat(Reading.values(cluster.node(3), "stopped", "read_committed"))
+                    .containsExactly("a", "b", "c", "served");
+        }
+    }
+
+    @Test
+    @FullTier
+    void aClusterOfVersion5IsRecoveredWithoutHavingBeenOpened() throws IOException {
+        try (KagamiCluster cluster = KagamiCluster.stopped("format-5-recovered", 3, Map.of())) {
+            FormatFixtures.unzip(5, "node1", cluster.node(1));
+            FormatFixtures.unzip(5, "node3", cluster.node(3));
+            Cli.kagami(
+                            "storage",
+                            "recover",
+                            "--config",
+                            cluster.node(1).configFile().toString(),
+                            "--survivors",
+                            "3",
+                            "--yes")
+                    .ok();
+            cluster.node(1).start();
+            cluster.node(3).start();
+            cluster.awaitInSync();
+            cluster.assertReplicasIdentical();
+            cluster.node(1)
+                    .mirrors("--stop", "--mirror", "dr", "--topics", "restarted", "--force")
+                    .ok();
+            Fill.one(cluster.node(1).bootstrap(), "restarted");
+            assertThat(Reading.values(cluster.node(3), "restarted", "read_committed"))
+                    .containsExactly("a", "b", "c", "served");
+        }
+    }
+
+    @Test
+    void version6KeepsWhatTheStartPositionLeftOut() throws IOException {
+        try (KagamiProcess kagami = FormatFixtures.open(6, "latest");
+                Operator operator = new Operator(kagami)) {
+            Eventually.succeeds(SOON, () -> assertThat(
+                            operator.partition("dr", "running", 0).leftOut())
+                    .isEqualTo(new MirrorLeftOut("latest", 0, 3, false)));
+            assertThat(operator.receipts("stopped")).singleElement().asString().contains("leftOut", "endOffset=3");
+            Fill.one(kagami.bootstrap(), "stopped");
+            assertThat(Reading.values(kagami, "stopped", "read_committed")).containsExactly("served");
+        }
+    }
+
+    @Test
+    void version3KeepsItsCredentialsAclsAndQuotas() throws Exception {
+        try (SecuredKagami kagami = new SecuredKagami("format-3").scramListener()) {
+            FormatFixtures.unzip(3, "secured", kagami.process());
+            kagami.start();
+            SecuredClients.write(
+                    kagami.client("SASL_SSL").sasl("SCRAM-SHA-512", Jaas.password(Jaas.SCRAM, "app", "dummy")),
+                    "orders",
+                    Fill.bytes("a"));
+            assertThat(Cli.kagami(
+                                    "acls",
+                                    "--list",
+                                    "--bootstrap-server",
+                                    kagami.process().bootstrap())
+                            .ok()
+                            .out())
+                    .contains("CLUSTER_MIRROR  prod");
+            assertThat(Fill.get(kagami.admin()
+                                    .describeClientQuotas(ClientQuotaFilter.all())
+                                    .entities())
+                            .values())
+                    .containsExactly(Map.of("producer_byte_rate", 1e6));
+        }
+    }
+
+    @Test
+    void version2KeepsItsSecretsAndItsRecoveredMirror() throws IOException {
+        try (KagamiProcess source = FormatFixtures.open("source");
+                KagamiProcess kagami = FormatFixtures.open(2, "upgraded");
+                Operator operator = new Operator(kagami)) {
+            assertThat(Reading.values(kagami, "running", "read_committed")).containsExactly("a", "b", "c");
+            // A mirror connects only after it has decrypted its secrets.
+            Eventually.succeeds(
+                    SOON, () -> assertThat(operator.describe("secured").sourceStatus())
+                            .contains("connection refused"));
+            FormatFixtures.assertContinues(source, kagami, "dr", "running");
+            assertThat(kagami.states("dr"))
+                    .isEqualTo(Map.of("running-0", "MIRRORING", "paused-0", "PAUSED", "stopped-0", "STOPPED"));
+        }
+    }
+}

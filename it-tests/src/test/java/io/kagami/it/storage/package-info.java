@@ -1,0 +1,2 @@
+/** Data directories: file formats, crashes, disk faults, retention and adoption. */
+package io.kagami.it.storage;

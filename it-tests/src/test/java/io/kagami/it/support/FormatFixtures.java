@@ -1,0 +1,62 @@
+package io.kagami.it.support;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+
+/** Starts brokers on the data directories that earlier releases wrote. */
+public final class FormatFixtures {
+    private static final Duration SOON = Duration.ofSeconds(60);
+
+    private FormatFixtures() {}
+
+    public static KagamiProcess open(String fixture) throws IOException {
+        return open(1, fixture);
+    }
+
+    public static KagamiProcess open(int version, String fixture) throws IOException {
+        // The fixtures age, and their committed offsets must not expire.
+        KagamiProcess kagami = KagamiProcess.stopped(
+                "format-" + version + "-" + fixture, Map.of("offsets.retention.minutes", "2147483647"));
+        unzip(version, fixture, kagami);
+        kagami.start();
+        return kagami;
+    }
+
+    public static void unzip(int version, String fixture, KagamiProcess kagami) throws IOException {
+        try (ZipInputStream zip = new ZipInputStream(
+                FormatFixtures.class.getResourceAsStream("/format-" + version + "/" + fixture + ".zip"))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                if (!entry.isDirectory()) {
+                    Path file = kagami.data().resolve(entry.getName());
+                    Files.createDirectories(file.getParent());
+                    Files.copy(zip, file);
+                }
+            }
+        }
+    }
+
+    /** Points the mirror at the source's present port and expects a new record to arrive. */
+    public static void assertContinues(KagamiProcess source, KagamiProcess kagami, String mirror, String topic) {
+        Cli.kagami(
+                        "configs",
+                        "--bootstrap-server",
+                        kagami.bootstrap(),
+                        "--alter",
+                        "--entity-type",
+                        "cluster-mirrors",
+                        "--entity-name",
+                        mirror,
+                        "--add-config",
+                        "bootstrap.servers=" + source.bootstrap())
+                .ok();
+        Fill.one(source.bootstrap(), topic);
+        Eventually.mirrored(SOON, source.bootstrap(), kagami.bootstrap(), List.of(topic));
+        RawComparer.assertIdentical(source.bootstrap(), kagami.bootstrap(), topic);
+    }
+}

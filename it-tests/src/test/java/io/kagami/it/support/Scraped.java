@@ -1,0 +1,43 @@
+package io.kagami.it.support;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.broker.metrics.MetricCatalogue;
+import java.util.List;
+import java.util.Optional;
+
+/** The text of one scrape. */
+public record Scraped(String text) {
+    public static Scraped of(KagamiProcess node) {
+        return new Scraped(node.http("/metrics").body());
+    }
+
+    /** @param series the name and the labels as they are printed */
+    public Optional<Double> value(String series) {
+        return text.lines()
+                .filter(line -> line.startsWith(series + " "))
+                .map(line -> Double.valueOf(line.substring(series.length())))
+                .findFirst();
+    }
+
+    public List<String> families() {
+        return text.lines()
+                .filter(line -> line.startsWith("# TYPE "))
+                .map(line -> line.split(" ")[2])
+                .toList();
+    }
+
+    /** Every family has a help text and is in the manual. */
+    public void assertDocumented() {
+        String manual = Checkout.read(Checkout.root().resolve("docs/monitoring.md"));
+        assertThat(families()).isNotEmpty().doesNotHaveDuplicates().allSatisfy(family -> {
+            assertThat(text.lines().filter(line -> line.matches("# HELP " + family + " \\S.*")))
+                    .as("help of %s", family)
+                    .hasSize(1);
+            assertThat(manual.contains("`" + family + "`")
+                            || MetricCatalogue.names().contains(family))
+                    .as("docs/monitoring.md lists %s", family)
+                    .isTrue();
+        });
+    }
+}
