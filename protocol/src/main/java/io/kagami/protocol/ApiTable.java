@@ -86,7 +86,7 @@ public final class ApiTable {
         open(rows, 80, "AddRaftVoter", 0, 1);
         open(rows, 81, "RemoveRaftVoter", 0, 0);
         for (PrivateApi api : PrivateApi.values()) {
-            rows.add(new Api(api.key(), api.wireName(), (short) 0, (short) 0, (short) 0, Visibility.KAGAMI));
+            rows.add(new Api(api.key(), api.wireName(), (short) 0, api.latestVersion(), (short) 0, Visibility.KAGAMI));
         }
         return List.copyOf(rows);
     }

@@ -1,12 +1,16 @@
 package io.kagami.protocol;
 
+import io.kagami.protocol.Layout.Inline;
+import io.kagami.protocol.Layout.Nullable;
+import io.kagami.protocol.Layout.Tag;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Bodies of the private RPCs as plain records (api keys in {@link PrivateApi}); {@link PrivateMessage} carries them on the wire.
+ * The bodies of the requests and responses of {@link PrivateApi}. Each record defines its bytes as {@link Layout} describes, so the order of
+ * released components is fixed.
  * Error codes are Kafka's where one exists, else those of {@link MirrorError}.
  */
 public final class MirrorMessages {
@@ -15,8 +19,20 @@ public final class MirrorMessages {
     /** Every body of a private RPC. */
     public sealed interface Body {}
 
+    /** A request that names one mirror. */
+    public sealed interface MirrorRequest extends Body {
+        String mirror();
+    }
+
+    /** Every response begins with these two fields. */
+    public sealed interface ResponseBody extends Body {
+        short errorCode();
+
+        String errorMessage();
+    }
+
     /** The configs hold credentials, so printing shows their keys only. */
-    public record CreateClusterMirrorRequest(String mirror, Map<String, String> configs) implements Body {
+    public record CreateClusterMirrorRequest(String mirror, Map<String, String> configs) implements MirrorRequest {
         @Override
         public String toString() {
             return "CreateClusterMirrorRequest[mirror=" + mirror + ", configs=" + configs.keySet() + "]";
@@ -24,7 +40,7 @@ public final class MirrorMessages {
     }
 
     /** A null value deletes its key. Printing shows the keys only. */
-    public record AlterClusterMirrorRequest(String mirror, Map<String, String> changes) implements Body {
+    public record AlterClusterMirrorRequest(String mirror, Map<String, String> changes) implements MirrorRequest {
         @Override
         public String toString() {
             return "AlterClusterMirrorRequest[mirror=" + mirror + ", changes=" + changes.keySet() + "]";
@@ -37,7 +53,8 @@ public final class MirrorMessages {
      * @param clusterId the sender's, or null while it has none
      * @param kind 0 for Raft, 1 for heartbeats
      */
-    public record NodeMessagesRequest(String clusterId, short kind, List<ByteBuffer> messages) implements Body {
+    public record NodeMessagesRequest(@Nullable String clusterId, short kind, List<ByteBuffer> messages)
+            implements Body {
         @Override
         public String toString() {
             return "NodeMessagesRequest[clusterId=" + clusterId + ", kind=" + kind + ", messages=" + messages.size()
@@ -46,18 +63,19 @@ public final class MirrorMessages {
     }
 
     /** @param clusterId the receiver's; null while it has none, or if the sender is not authorized */
-    public record NodeMessagesResponse(short errorCode, String errorMessage, String clusterId) implements Body {}
+    public record NodeMessagesResponse(short errorCode, @Nullable String errorMessage, @Nullable String clusterId)
+            implements ResponseBody {}
 
     /** @param mailbox the address that the sender has given to the other nodes */
-    public record PollNodeMessagesRequest(String clusterId, String mailbox, int maxWaitMs) implements Body {}
+    public record PollNodeMessagesRequest(@Nullable String clusterId, String mailbox, int maxWaitMs) implements Body {}
 
-    public record PollNodeMessagesResponse(short errorCode, String errorMessage, List<NodeMessage> messages)
-            implements Body {}
+    public record PollNodeMessagesResponse(short errorCode, @Nullable String errorMessage, List<NodeMessage> messages)
+            implements ResponseBody {}
 
     /** @param kind as in NodeMessages */
     public record NodeMessage(short kind, ByteBuffer bytes) {}
 
-    public record DeleteClusterMirrorRequest(String mirror) implements Body {}
+    public record DeleteClusterMirrorRequest(String mirror) implements MirrorRequest {}
 
     /**
      * Body of Start-, Stop-, Pause-, Resume-, Recover- and VerifyMirrorTopics, and of CheckClusterMirror.
@@ -67,7 +85,7 @@ public final class MirrorMessages {
      * @param options what the operator allows beyond the usual, such as {@code truncate-local}
      */
     public record MirrorTopicsRequest(String mirror, List<String> topics, List<String> exclude, List<String> options)
-            implements Body {
+            implements MirrorRequest {
         /** Begins the option of a drain that gives its timeout in milliseconds. */
         public static final String TIMEOUT_OPTION = "timeout-ms=";
 
@@ -76,20 +94,25 @@ public final class MirrorMessages {
     }
 
     /** Answer of Create, Delete, Start, Stop, Pause, Resume. {@code warnings} are sentences for the operator. */
-    public record MirrorResponse(short errorCode, String errorMessage, List<TopicResult> topics, List<String> warnings)
-            implements Body {}
+    public record MirrorResponse(
+            short errorCode, @Nullable String errorMessage, List<TopicResult> topics, List<String> warnings)
+            implements ResponseBody {}
 
     /** @param errorMessage null, or with error code 0 what there is to say of a success */
-    public record TopicResult(String topic, short errorCode, String errorMessage) {}
+    public record TopicResult(String topic, short errorCode, @Nullable String errorMessage) {}
 
     public record ListClusterMirrorsRequest() implements Body {}
 
-    public record ListClusterMirrorsResponse(short errorCode, String errorMessage, List<MirrorListing> mirrors)
-            implements Body {}
+    public record ListClusterMirrorsResponse(
+            short errorCode, @Nullable String errorMessage, List<MirrorListing> mirrors) implements ResponseBody {}
 
     /** @param sourceStatus as in {@link MirrorDescription}; null if the broker does not report it */
     public record MirrorListing(
-            String mirror, int topics, String sourceClusterId, String sourceBootstrapServers, String sourceStatus) {
+            String mirror,
+            int topics,
+            @Nullable String sourceClusterId,
+            @Nullable String sourceBootstrapServers,
+            @Tag(0) String sourceStatus) {
         public MirrorListing(String mirror, int topics, String sourceClusterId, String sourceBootstrapServers) {
             this(mirror, topics, sourceClusterId, sourceBootstrapServers, null);
         }
@@ -103,15 +126,16 @@ public final class MirrorMessages {
      * @param topics names; empty for all
      * @param fromOffset 0 to begin, then {@code nextOffset} of the answer before
      */
-    public record ReadMirrorLedgerRequest(boolean receipts, String mirror, List<String> topics, long fromOffset)
-            implements Body {}
+    public record ReadMirrorLedgerRequest(
+            boolean receipts, @Nullable String mirror, List<String> topics, long fromOffset) implements Body {}
 
     /**
      * @param texts JSON, version 1, one object each
      * @param nextOffset where to go on; -1 at the end
      */
-    public record ReadMirrorLedgerResponse(short errorCode, String errorMessage, List<String> texts, long nextOffset)
-            implements Body {}
+    public record ReadMirrorLedgerResponse(
+            short errorCode, @Nullable String errorMessage, List<String> texts, long nextOffset)
+            implements ResponseBody {}
 
     /**
      * The stored states of a mirror's partitions.
@@ -120,8 +144,8 @@ public final class MirrorMessages {
      */
     public record ReadMirrorStatesRequest(String mirror, List<Uuid> topicIds) implements Body {}
 
-    public record ReadMirrorStatesResponse(short errorCode, String errorMessage, List<StoredMirrorState> states)
-            implements Body {}
+    public record ReadMirrorStatesResponse(
+            short errorCode, @Nullable String errorMessage, List<StoredMirrorState> states) implements ResponseBody {}
 
     /**
      * State of one partition, as {@code __mirror_state} has it.
@@ -140,23 +164,24 @@ public final class MirrorMessages {
             int state,
             int previousState,
             int retryAttempt,
-            String errorMessage) {}
+            @Nullable String errorMessage) {}
 
     /** Each is stored if its state epoch is the stored one, and its leader epoch is not lower than the stored one. */
-    public record WriteMirrorStatesRequest(String mirror, List<StoredMirrorState> states) implements Body {}
+    public record WriteMirrorStatesRequest(String mirror, List<StoredMirrorState> states) implements MirrorRequest {}
 
     /** Answer of WriteMirrorStates and BumpLeaderEpochs. */
-    public record PartitionEpochsResponse(short errorCode, String errorMessage, List<PartitionEpoch> partitions)
-            implements Body {}
+    public record PartitionEpochsResponse(
+            short errorCode, @Nullable String errorMessage, List<PartitionEpoch> partitions) implements ResponseBody {}
 
     /** @param epoch the state epoch, or leader epoch, that there is now; -1 with an error */
-    public record PartitionEpoch(Uuid topicId, int partition, short errorCode, String errorMessage, int epoch) {}
+    public record PartitionEpoch(
+            Uuid topicId, int partition, short errorCode, @Nullable String errorMessage, int epoch) {}
 
     /** Where mirrors from a cluster were stopped last. */
     public record ReadMirrorOffsetsRequest(String sourceClusterId, List<Uuid> topicIds) implements Body {}
 
-    public record ReadMirrorOffsetsResponse(short errorCode, String errorMessage, List<MirroredPosition> positions)
-            implements Body {}
+    public record ReadMirrorOffsetsResponse(
+            short errorCode, @Nullable String errorMessage, List<MirroredPosition> positions) implements ResponseBody {}
 
     /** Leader epochs are raised to at least these. */
     public record BumpLeaderEpochsRequest(List<LeaderEpochBump> partitions) implements Body {}
@@ -172,9 +197,9 @@ public final class MirrorMessages {
     public record DescribeClusterMirrorsRequest(
             List<String> mirrors,
             boolean withPartitions,
-            String sourceClusterId,
+            @Nullable String sourceClusterId,
             List<Uuid> topicIds,
-            boolean checkSource)
+            @Tag(0) boolean checkSource)
             implements Body {
         public DescribeClusterMirrorsRequest(
                 List<String> mirrors, boolean withPartitions, String sourceClusterId, List<Uuid> topicIds) {
@@ -194,12 +219,12 @@ public final class MirrorMessages {
      */
     public record DescribeClusterMirrorsResponse(
             short errorCode,
-            String errorMessage,
-            String clusterId,
+            @Nullable String errorMessage,
+            @Nullable String clusterId,
             List<MirrorDescription> mirrors,
             List<MirroredPosition> positions,
-            List<MirroredCut> cuts)
-            implements Body {
+            @Tag(0) List<MirroredCut> cuts)
+            implements ResponseBody {
         public DescribeClusterMirrorsResponse(short errorCode, String errorMessage, List<MirrorDescription> mirrors) {
             this(errorCode, errorMessage, null, mirrors, List.of(), List.of());
         }
@@ -221,7 +246,13 @@ public final class MirrorMessages {
      * @param stopId larger for a later stop
      */
     public record MirroredPosition(
-            Uuid topicId, int partition, String mirror, int epoch, long endOffset, long stopId, long stoppedAtMs) {}
+            Uuid topicId,
+            int partition,
+            @Nullable String mirror,
+            int epoch,
+            long endOffset,
+            long stopId,
+            long stoppedAtMs) {}
 
     /**
      * @param sourceStatus a sentence: "connected", or "source unreachable since ...: reason"
@@ -233,15 +264,15 @@ public final class MirrorMessages {
     public record MirrorDescription(
             String mirror,
             short errorCode,
-            String errorMessage,
-            String sourceClusterId,
-            String sourceBootstrapServers,
-            String sourceStatus,
+            @Nullable String errorMessage,
+            @Nullable String sourceClusterId,
+            @Nullable String sourceBootstrapServers,
+            @Nullable String sourceStatus,
             List<MirrorTopicDescription> topics,
             List<MirrorSync> syncs,
             int retryAttemptsMax,
             List<MirrorLoss> losses,
-            SourceCheck check) {
+            @Tag(0) SourceCheck check) {
         public MirrorDescription(
                 String mirror,
                 short errorCode,
@@ -330,7 +361,7 @@ public final class MirrorMessages {
      * @param kind a stable name for scripts
      * @param topic null if it concerns no single topic
      */
-    public record MirrorFinding(Severity severity, String kind, String topic, String text) {}
+    public record MirrorFinding(Severity severity, String kind, @Nullable String topic, String text) {}
 
     /**
      * Printing shows the keys of the configs only.
@@ -338,7 +369,13 @@ public final class MirrorMessages {
      * @param start the start to preview; without topics, that of {@code topics.include} or else of all topics
      * @param configs of a mirror that does not exist yet; empty for an existing one
      */
-    public record PlanClusterMirrorRequest(MirrorTopicsRequest start, Map<String, String> configs) implements Body {
+    public record PlanClusterMirrorRequest(@Inline MirrorTopicsRequest start, Map<String, String> configs)
+            implements MirrorRequest {
+        @Override
+        public String mirror() {
+            return start.mirror();
+        }
+
         @Override
         public String toString() {
             return "PlanClusterMirrorRequest[start=" + start + ", configs=" + configs.keySet() + "]";
@@ -348,18 +385,14 @@ public final class MirrorMessages {
     /** @param sourceClusterId null if the source did not respond */
     public record PlanClusterMirrorResponse(
             short errorCode,
-            String errorMessage,
-            String sourceClusterId,
+            @Nullable String errorMessage,
+            @Nullable String sourceClusterId,
             int sourceBrokers,
             int replicationFactor,
             String startPosition,
             List<PlannedTopic> topics,
             List<MirrorFinding> findings)
-            implements Body {
-        public static PlanClusterMirrorResponse failed(short errorCode, String errorMessage) {
-            return new PlanClusterMirrorResponse(errorCode, errorMessage, null, 0, 0, "", List.of(), List.of());
-        }
-    }
+            implements ResponseBody {}
 
     /**
      * @param action CREATE, ADOPT (an existing topic), MIRRORED (already), EXCLUDED or REFUSED
@@ -370,17 +403,18 @@ public final class MirrorMessages {
 
     /** @param lagMs the largest of the checked partitions, or -1 if one is unknown */
     public record CheckClusterMirrorResponse(
-            short errorCode, String errorMessage, int topics, int partitions, long lagMs, List<MirrorFinding> findings)
-            implements Body {
-        public static CheckClusterMirrorResponse failed(short errorCode, String errorMessage) {
-            return new CheckClusterMirrorResponse(errorCode, errorMessage, 0, 0, -1, List.of());
-        }
-    }
+            short errorCode,
+            @Nullable String errorMessage,
+            int topics,
+            int partitions,
+            long lagMs,
+            List<MirrorFinding> findings)
+            implements ResponseBody {}
 
     /** @param ranges what remains to be compared with VerifyMirrorRecords */
     public record VerifyMirrorTopicsResponse(
-            short errorCode, String errorMessage, List<VerifyRange> ranges, List<MirrorFinding> findings)
-            implements Body {}
+            short errorCode, @Nullable String errorMessage, List<VerifyRange> ranges, List<MirrorFinding> findings)
+            implements ResponseBody {}
 
     /**
      * The mirrored offsets of one destination partition.
@@ -415,7 +449,7 @@ public final class MirrorMessages {
             List<MissingRecord> missing,
             boolean keysOnly,
             boolean compacted)
-            implements Body {}
+            implements MirrorRequest {}
 
     /**
      * @param firstOffset from where the source and all replicas were compared; one of them has deleted the requested offsets below it
@@ -429,7 +463,7 @@ public final class MirrorMessages {
      */
     public record VerifyMirrorRecordsResponse(
             short errorCode,
-            String errorMessage,
+            @Nullable String errorMessage,
             long firstOffset,
             long nextOffset,
             long bytes,
@@ -439,7 +473,7 @@ public final class MirrorMessages {
             List<ReplicaFinding> findings,
             long sourceEndOffset,
             List<MissingRecord> missing)
-            implements Body {
+            implements ResponseBody {
         public static VerifyMirrorRecordsResponse failed(short errorCode, String errorMessage) {
             return new VerifyMirrorRecordsResponse(
                     errorCode, errorMessage, -1, -1, 0, 0, 0, 0, List.of(), -1, List.of());
@@ -469,7 +503,7 @@ public final class MirrorMessages {
      * @param notes sentences on what was left out or waits for an operator
      */
     public record MirrorSync(
-            String name, String state, String errorMessage, long lastSuccessAgoMs, List<String> notes) {
+            String name, String state, @Nullable String errorMessage, long lastSuccessAgoMs, List<String> notes) {
         /** The name of an entry that is no sync: its error names the hung disks of the destination. */
         public static final String HUNG_DISKS = "hung-disks";
 
@@ -484,7 +518,7 @@ public final class MirrorMessages {
     public record MirrorTopicDescription(
             String topic,
             Uuid topicId,
-            String desiredState,
+            @Nullable String desiredState,
             List<String> originPath,
             List<MirrorPartitionDescription> partitions) {}
 
@@ -499,11 +533,11 @@ public final class MirrorMessages {
      * @param measuredAgoMs age of sourceOffset, or -1
      * @param mirroredBytes bytes appended by the mirror since this broker started
      * @param retryAttempt attempts so far; -1 = permanent failure
-     * @param leftOut null if the start position has left nothing out; a tagged field
+     * @param leftOut null if the start position has left nothing out
      */
     public record MirrorPartitionDescription(
             int partition,
-            String state,
+            @Nullable String state,
             long sourceStartOffset,
             long sourceOffset,
             long destinationStartOffset,
@@ -514,8 +548,8 @@ public final class MirrorMessages {
             long measuredAgoMs,
             long mirroredBytes,
             int retryAttempt,
-            String errorMessage,
-            MirrorLeftOut leftOut) {
+            @Nullable String errorMessage,
+            @Tag(0) @Inline MirrorLeftOut leftOut) {
         /** Of a partition that was copied from the earliest offset. */
         public MirrorPartitionDescription(
                 int partition,

@@ -1,45 +1,92 @@
 package io.kagami.protocol;
 
+import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.NodeMessagesRequest;
+import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
+import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.PollNodeMessagesRequest;
+import io.kagami.protocol.MirrorMessages.PollNodeMessagesResponse;
+import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
+import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
+import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
+import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsResponse;
+import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
+import io.kagami.protocol.MirrorMessages.ReadMirrorStatesResponse;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
+import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import java.util.Locale;
 
-/** Api keys that Kafka has not assigned: the RPCs of mirrors and of the metadata quorum. Version 0 only; flexible headers. */
+/** Kagami's own APIs, each with its key, latest version, request and response. Keys are consecutive, and all versions are flexible. */
 public enum PrivateApi {
-    CREATE_CLUSTER_MIRROR(10000),
-    DELETE_CLUSTER_MIRROR(10001),
-    START_MIRROR_TOPICS(10002),
-    STOP_MIRROR_TOPICS(10003),
-    PAUSE_MIRROR_TOPICS(10004),
-    RESUME_MIRROR_TOPICS(10005),
-    LIST_CLUSTER_MIRRORS(10006),
-    DESCRIBE_CLUSTER_MIRRORS(10007),
-    RECOVER_MIRROR_TOPICS(10008),
-    READ_MIRROR_LEDGER(10009),
+    CREATE_CLUSTER_MIRROR(10000, 0, CreateClusterMirrorRequest.class, MirrorResponse.class),
+    DELETE_CLUSTER_MIRROR(10001, 0, DeleteClusterMirrorRequest.class, MirrorResponse.class),
+    START_MIRROR_TOPICS(10002, 0, MirrorTopicsRequest.class, MirrorResponse.class),
+    STOP_MIRROR_TOPICS(10003, 0, MirrorTopicsRequest.class, MirrorResponse.class),
+    PAUSE_MIRROR_TOPICS(10004, 0, MirrorTopicsRequest.class, MirrorResponse.class),
+    RESUME_MIRROR_TOPICS(10005, 0, MirrorTopicsRequest.class, MirrorResponse.class),
+    LIST_CLUSTER_MIRRORS(10006, 0, ListClusterMirrorsRequest.class, ListClusterMirrorsResponse.class),
+    DESCRIBE_CLUSTER_MIRRORS(10007, 0, DescribeClusterMirrorsRequest.class, DescribeClusterMirrorsResponse.class),
+    RECOVER_MIRROR_TOPICS(10008, 0, MirrorTopicsRequest.class, MirrorResponse.class),
+    READ_MIRROR_LEDGER(10009, 0, ReadMirrorLedgerRequest.class, ReadMirrorLedgerResponse.class),
     /** Between brokers, as the next three. */
-    READ_MIRROR_STATES(10010),
-    WRITE_MIRROR_STATES(10011),
-    READ_MIRROR_OFFSETS(10012),
-    BUMP_LEADER_EPOCHS(10013),
+    READ_MIRROR_STATES(10010, 0, ReadMirrorStatesRequest.class, ReadMirrorStatesResponse.class),
+    WRITE_MIRROR_STATES(10011, 0, WriteMirrorStatesRequest.class, PartitionEpochsResponse.class),
+    READ_MIRROR_OFFSETS(10012, 0, ReadMirrorOffsetsRequest.class, ReadMirrorOffsetsResponse.class),
+    BUMP_LEADER_EPOCHS(10013, 0, BumpLeaderEpochsRequest.class, PartitionEpochsResponse.class),
     /** From clients. As IncrementalAlterConfigs on a mirror, without Kafka's limit of 32,767 bytes per value. */
-    ALTER_CLUSTER_MIRROR(10014),
+    ALTER_CLUSTER_MIRROR(10014, 0, AlterClusterMirrorRequest.class, MirrorResponse.class),
     /** Between nodes, on the controller listener only. */
-    NODE_MESSAGES(10015),
+    NODE_MESSAGES(10015, 0, NodeMessagesRequest.class, NodeMessagesResponse.class),
     /** Between brokers, on the inter-broker listener only. It has the body of NodeMessages. */
-    NODE_CALLS(10016),
+    NODE_CALLS(10016, 0, NodeMessagesRequest.class, NodeMessagesResponse.class),
     /** From clients, as the next three. None of them changes a mirror, except that VerifyMirrorTopics runs a round of each sync. */
-    PLAN_CLUSTER_MIRROR(10017),
-    CHECK_CLUSTER_MIRROR(10018),
-    VERIFY_MIRROR_TOPICS(10019),
+    PLAN_CLUSTER_MIRROR(10017, 0, PlanClusterMirrorRequest.class, PlanClusterMirrorResponse.class),
+    CHECK_CLUSTER_MIRROR(10018, 0, MirrorTopicsRequest.class, CheckClusterMirrorResponse.class),
+    VERIFY_MIRROR_TOPICS(10019, 0, MirrorTopicsRequest.class, VerifyMirrorTopicsResponse.class),
     /** Served by the partition's leader only. */
-    VERIFY_MIRROR_RECORDS(10020),
+    VERIFY_MIRROR_RECORDS(10020, 0, VerifyMirrorRecordsRequest.class, VerifyMirrorRecordsResponse.class),
     /** From a broker without a controller listener, to the controller listener of another node. */
-    POLL_NODE_MESSAGES(10021);
+    POLL_NODE_MESSAGES(10021, 0, PollNodeMessagesRequest.class, PollNodeMessagesResponse.class);
 
     private static final PrivateApi[] VALUES = values();
 
     private final short key;
+    private final short latestVersion;
+    private final Class<? extends Body> requestType;
+    private final Class<? extends Body> responseType;
 
-    PrivateApi(int key) {
+    PrivateApi(int key, int latestVersion, Class<? extends Body> requestType, Class<? extends Body> responseType) {
         this.key = (short) key;
+        this.latestVersion = (short) latestVersion;
+        this.requestType = requestType;
+        this.responseType = responseType;
+    }
+
+    public short latestVersion() {
+        return latestVersion;
+    }
+
+    public Class<? extends Body> requestType() {
+        return requestType;
+    }
+
+    public Class<? extends Body> responseType() {
+        return responseType;
     }
 
     public short key() {

@@ -1,8 +1,11 @@
 package io.kagami.protocol;
 
 import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.codec.RecordSchema;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.MessageSizeAccumulator;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
@@ -10,10 +13,7 @@ import org.apache.kafka.common.protocol.Readable;
 import org.apache.kafka.common.protocol.Writable;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
 
-/**
- * Private RPC bodies on the wire, version 0, in Kafka's flexible encoding: compact strings and arrays, and a section of tagged
- * fields at the end of every structure. Unknown tags are skipped.
- */
+/** Wraps the bodies of {@link MirrorMessages} as Kafka messages. */
 public final class PrivateMessages {
     private PrivateMessages() {}
 
@@ -44,15 +44,15 @@ public final class PrivateMessages {
         WireMessage(PrivateApi api, boolean request, Body body) {
             this.api = api;
             this.request = request;
-            if (body != null) {
-                Class<? extends Body> wanted = PrivateBodies.type(api, request);
-                if (!wanted.isInstance(body)) {
-                    throw new IllegalArgumentException(api.wireName() + (request ? " request" : " response") + " is a "
-                            + wanted.getSimpleName() + ", not a "
-                            + body.getClass().getSimpleName());
-                }
-                this.body = body;
+            this.body = body;
+            if (body != null && !type().isInstance(body)) {
+                throw new IllegalArgumentException(
+                        api.wireName() + " needs a " + type() + ", not a " + body.getClass());
             }
+        }
+
+        private Class<? extends Body> type() {
+            return request ? api.requestType() : api.responseType();
         }
 
         @Override
@@ -77,12 +77,17 @@ public final class PrivateMessages {
 
         @Override
         public short highestSupportedVersion() {
-            return 0;
+            return api.latestVersion();
         }
 
         @Override
         public void addSize(MessageSizeAccumulator size, ObjectSerializationCache cache, short version) {
-            bytes = PrivateBodies.encode(body);
+            RecordSchema schema = RecordSchema.of(type(), version);
+            bytes = schema.encode(body);
+            if (request && version < api.latestVersion() && !body.equals(schema.decode(ByteBuffer.wrap(bytes)))) {
+                throw new UnsupportedVersionException("The broker supports " + api.wireName() + " only up to version "
+                        + version + ", which cannot express this request. Upgrade the broker.");
+            }
             size.addBytes(bytes.length);
         }
 
@@ -94,7 +99,9 @@ public final class PrivateMessages {
 
         @Override
         public void read(Readable in, short version) {
-            body = PrivateBodies.decode(api, request, in);
+            ByteBuffer rest = in.slice().readByteBuffer(in.remaining());
+            body = (Body) RecordSchema.of(type(), version).decode(rest);
+            in.readByteBuffer(rest.position());
         }
 
         @Override

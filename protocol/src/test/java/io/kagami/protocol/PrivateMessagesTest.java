@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.ResponseBody;
 import io.kagami.protocol.codec.FrameDecoder;
 import io.kagami.protocol.codec.MalformedFrame;
 import io.kagami.protocol.codec.PartWritable;
+import io.kagami.protocol.codec.RecordSchema;
 import io.kagami.protocol.codec.ServerCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -38,21 +40,36 @@ class PrivateMessagesTest {
     @EnumSource
     void everyBodyArrivesAsItWasSent(PrivateApi api) throws Exception {
         for (int round = 0; round < 20; round++) {
-            Body request = (Body) sample(PrivateBodies.type(api, true));
+            Body request = (Body) sample(api.requestType());
             assertThat(overTheWire(PrivateMessages.request(api, request), true))
                     .as("seed %d", SEED)
                     .isEqualTo(PrivateMessages.request(api, request));
-            Body response = (Body) sample(PrivateBodies.type(api, false));
+            Body response = (Body) sample(api.responseType());
             assertThat(overTheWire(PrivateMessages.response(api, response), false))
                     .as("seed %d", SEED)
                     .isEqualTo(PrivateMessages.response(api, response));
         }
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void everyApiHasAnErrorResponse(PrivateApi api) throws Exception {
+        Body error =
+                (Body) RecordSchema.of(api.responseType(), api.latestVersion()).blank((short) 31, "denied");
+        ResponseBody received =
+                (ResponseBody) ((PrivateMessage) overTheWire(PrivateMessages.response(api, error), false)).body();
+        assertThat(received.errorCode()).isEqualTo((short) 31);
+        assertThat(received.errorMessage()).isEqualTo("denied");
+    }
+
     private static ApiMessage overTheWire(PrivateMessage message, boolean request) throws Exception {
         short key = message.apiKey();
-        RequestHeaderData header = new RequestHeaderData().setRequestApiKey(key).setClientId("kagami");
-        ByteBuf bytes = PartWritable.encode(UnpooledByteBufAllocator.DEFAULT, header, (short) 2, message, (short) 0)
+        short version = message.highestSupportedVersion();
+        RequestHeaderData header = new RequestHeaderData()
+                .setRequestApiKey(key)
+                .setRequestApiVersion(version)
+                .setClientId("kagami");
+        ByteBuf bytes = PartWritable.encode(UnpooledByteBufAllocator.DEFAULT, header, (short) 2, message, version)
                 .gather(UnpooledByteBufAllocator.DEFAULT);
         if (request) {
             EmbeddedChannel server = new EmbeddedChannel(new FrameDecoder(1 << 20), new ServerCodec());
@@ -65,7 +82,7 @@ class PrivateMessagesTest {
         io.kagami.protocol.codec.ByteBufReadable in = new io.kagami.protocol.codec.ByteBufReadable(bytes);
         assertThat(new RequestHeaderData(in, (short) 2)).isEqualTo(header);
         ApiMessage body = Messages.newResponse(key);
-        body.read(in, (short) 0);
+        body.read(in, version);
         assertThat(in.remaining()).isZero();
         bytes.release();
         return body;
@@ -81,7 +98,7 @@ class PrivateMessagesTest {
         }
         assertThatThrownBy(() -> decode(PrivateApi.NODE_MESSAGES, "00" + "0000" + "02" + "ffffffff07"))
                 .isInstanceOf(MalformedFrame.class)
-                .hasMessageContaining("bytes where 0 remain");
+                .hasMessageContaining("bytes, 0 remain");
         // 100000 names of one letter: two bytes each, and 78 in memory
         StringBuilder many = new StringBuilder("0261a18d06");
         many.append("0261".repeat(100_000)).append("0100");
@@ -113,7 +130,7 @@ class PrivateMessagesTest {
                 .doesNotContain("hunter2");
     }
 
-    private static Request decode(PrivateApi api, String hex) {
+    static Request decode(PrivateApi api, String hex) {
         byte[] body = java.util.HexFormat.of().parseHex(hex);
         ByteBuf frame = Unpooled.buffer()
                 .writeShort(api.key())
@@ -134,6 +151,10 @@ class PrivateMessagesTest {
     }
 
     private Object sample(Type type) throws ReflectiveOperationException {
+        return sample(type, false);
+    }
+
+    private Object sample(Type type, boolean inline) throws ReflectiveOperationException {
         if (type == ByteBuffer.class) {
             byte[] bytes = new byte[random.nextInt(300)];
             random.nextBytes(bytes);
@@ -169,7 +190,7 @@ class PrivateMessagesTest {
         if (type == int.class || type == Integer.class) {
             return random.nextInt();
         }
-        if (type == long.class) {
+        if (type == long.class || type == Long.class) {
             return random.nextLong();
         }
         if (type instanceof Class<?> plain && plain.isEnum()) {
@@ -180,8 +201,12 @@ class PrivateMessagesTest {
         Class<?>[] types = new Class<?>[components.length];
         for (int i = 0; i < components.length; i++) {
             types[i] = components[i].getType();
-            boolean message = components[i].getName().equals("errorMessage") && random.nextBoolean();
-            values[i] = message ? null : sample(components[i].getGenericType());
+            boolean absent = components[i].isAnnotationPresent(Layout.Tag.class)
+                    ? inline || random.nextBoolean()
+                    : components[i].isAnnotationPresent(Layout.Nullable.class) && random.nextBoolean();
+            values[i] = absent
+                    ? RecordSchema.defaultOf(types[i])
+                    : sample(components[i].getGenericType(), components[i].isAnnotationPresent(Layout.Inline.class));
         }
         var constructor = ((Class<?>) type).getDeclaredConstructor(types);
         constructor.setAccessible(true);

@@ -1,25 +1,13 @@
 package io.kagami.broker.net;
 
 import io.kagami.protocol.MirrorMessages.Body;
-import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
-import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
-import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
-import io.kagami.protocol.MirrorMessages.MirrorResponse;
-import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
-import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
-import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
-import io.kagami.protocol.MirrorMessages.PollNodeMessagesResponse;
-import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
-import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsResponse;
-import io.kagami.protocol.MirrorMessages.ReadMirrorStatesResponse;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
-import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.codec.RecordSchema;
 import java.util.Collections;
-import java.util.List;
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreateAclsResponseData;
 import org.apache.kafka.common.message.CreateAclsResponseData.AclCreationResult;
@@ -71,20 +59,9 @@ public final class ErrorResponses {
     }
 
     public static Body ofMirror(PrivateApi api, short code, String message) {
-        return switch (api) {
-            case LIST_CLUSTER_MIRRORS -> new ListClusterMirrorsResponse(code, message, List.of());
-            case DESCRIBE_CLUSTER_MIRRORS -> new DescribeClusterMirrorsResponse(code, message, List.of());
-            case READ_MIRROR_LEDGER -> new ReadMirrorLedgerResponse(code, message, List.of(), -1);
-            case READ_MIRROR_STATES -> new ReadMirrorStatesResponse(code, message, List.of());
-            case READ_MIRROR_OFFSETS -> new ReadMirrorOffsetsResponse(code, message, List.of());
-            case WRITE_MIRROR_STATES, BUMP_LEADER_EPOCHS -> new PartitionEpochsResponse(code, message, List.of());
-            case NODE_MESSAGES, NODE_CALLS -> new NodeMessagesResponse(code, message, null);
-            case PLAN_CLUSTER_MIRROR -> PlanClusterMirrorResponse.failed(code, message);
-            case CHECK_CLUSTER_MIRROR -> CheckClusterMirrorResponse.failed(code, message);
-            case VERIFY_MIRROR_TOPICS -> new VerifyMirrorTopicsResponse(code, message, List.of(), List.of());
-            case POLL_NODE_MESSAGES -> new PollNodeMessagesResponse(code, message, List.of());
-            case VERIFY_MIRROR_RECORDS -> VerifyMirrorRecordsResponse.failed(code, message);
-            default -> new MirrorResponse(code, message, List.of(), List.of());
-        };
+        return api == PrivateApi.VERIFY_MIRROR_RECORDS
+                ? VerifyMirrorRecordsResponse.failed(code, message)
+                : (Body)
+                        RecordSchema.of(api.responseType(), api.latestVersion()).blank(code, message);
     }
 }

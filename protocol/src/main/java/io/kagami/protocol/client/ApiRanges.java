@@ -58,7 +58,7 @@ final class ApiRanges {
 
     private static Range ours(short key) {
         if (PrivateApi.find(key) != null) {
-            return new Range((short) 0, (short) 0);
+            return new Range((short) 0, PrivateApi.find(key).latestVersion());
         }
         try {
             ApiMessageType type = ApiMessageType.fromApiKey(key);

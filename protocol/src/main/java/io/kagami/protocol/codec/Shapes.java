@@ -39,25 +39,23 @@ final class Shapes {
     static long checkRequest(ByteBuf frame, short key, short version, short headerVersion) {
         ShapeCursor in = new ShapeCursor(frame, DecodeBudget.request(frame.readableBytes()));
         REQUEST_HEADERS.get(headerVersion - 1).walk(in);
-        // private bodies are read by code that grows with what it reads
-        if (PrivateApi.find(key) == null) {
-            request(key, version).walk(in);
-        }
+        request(key, version).walk(in);
         return in.charged();
     }
 
     /** Checks the body of a response from the reader index on. */
     static long checkResponse(ByteBuf frame, short key, short version) {
         ShapeCursor in = new ShapeCursor(frame, DecodeBudget.response(frame.readableBytes()));
-        if (PrivateApi.find(key) != null) {
-            return 0;
-        }
         response(key, version).walk(in);
         return in.charged();
     }
 
     static Shape request(short key, short version) {
         return REQUESTS.computeIfAbsent(key << KEY_SHIFT | version, id -> {
+            PrivateApi api = PrivateApi.find(key);
+            if (api != null) {
+                return RecordSchema.of(api.requestType(), version).type().shape();
+            }
             ApiMessageType type = ApiMessageType.fromApiKey(key);
             return struct(
                     type.name, type.requestSchemas()[version], type.newRequest().getClass(), false);
@@ -66,6 +64,10 @@ final class Shapes {
 
     static Shape response(short key, short version) {
         return RESPONSES.computeIfAbsent(key << KEY_SHIFT | version, id -> {
+            PrivateApi api = PrivateApi.find(key);
+            if (api != null) {
+                return RecordSchema.of(api.responseType(), version).type().shape();
+            }
             ApiMessageType type = ApiMessageType.fromApiKey(key);
             return struct(
                     type.name,
@@ -133,7 +135,7 @@ final class Shapes {
         return HashKey.of(ObjectSizes.element(field), wire);
     }
 
-    private static Shape scalar(String name, Type type, boolean boxed) {
+    static Shape scalar(String name, Type type, boolean boxed) {
         String kind = type.toString();
         boolean compact = kind.startsWith("COMPACT_");
         boolean nullable = kind.contains("NULLABLE_");

@@ -8,7 +8,6 @@ import io.kagami.protocol.Api;
 import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.DecodeBudget;
 import io.kagami.protocol.Messages;
-import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.SampleMessages;
 import io.netty.buffer.ByteBuf;
@@ -374,10 +373,8 @@ class DecodeBudgetTest {
     @Test
     void everyApiIsCovered() {
         for (Api api : ApiTable.SUPPORTED) {
-            if (PrivateApi.find(api.key()) == null) {
-                assertThat(Shapes.request(api.key(), api.max()).sizeMin()).isNotNegative();
-                assertThat(Shapes.response(api.key(), api.max()).sizeMin()).isPositive();
-            }
+            assertThat(Shapes.request(api.key(), api.max()).sizeMin()).isNotNegative();
+            assertThat(Shapes.response(api.key(), api.max()).sizeMin()).isPositive();
         }
     }
 }
