@@ -48,8 +48,10 @@ import io.kagami.broker.metrics.Meters;
 import io.kagami.broker.metrics.Scrape;
 import io.kagami.broker.metrics.ScrapeServer;
 import io.kagami.broker.mirror.BrokerMirrors;
-import io.kagami.broker.mirror.ClusterMembership;
-import io.kagami.broker.mirror.MirrorAclsPort;
+import io.kagami.broker.mirror.ports.ClusterMembership;
+import io.kagami.broker.mirror.ports.ClusterMetadataPort;
+import io.kagami.broker.mirror.ports.MirrorAclsPort;
+import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.move.MoveLoops;
 import io.kagami.broker.net.ConnectionLimits;
 import io.kagami.broker.net.ConnectionRate;
@@ -62,6 +64,7 @@ import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.quota.ClientQuotas;
 import io.kagami.broker.replication.DirectoryAuditLoop;
+import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.broker.status.ClusterStatus;
 import io.kagami.broker.status.StatusPage;
 import io.kagami.broker.time.AwakeTime;
@@ -484,25 +487,16 @@ public final class Broker implements AutoCloseable {
         families.add(SecurityApis.handlers(securityWriter, security.authorizer().isPresent()));
         MirrorCredentials credentials = config.mirrorSecurity().credentials(new ClusterMembership(cluster));
         ConfigAdmission admission = new ConfigAdmission(credentials);
+        ShardContext node = new ShardContext(cluster, partitions, new NodeCalls(cluster, network.peers()), clock);
+        ClusterMetadataPort metadata = new ClusterMetadataPort(
+                cluster,
+                partitions,
+                () -> live.now().topicDefaults(),
+                config.replicationFactor(),
+                new MirrorAclsPort(securityWriter, security.authorizer()));
         BrokerMirrors mirrors = begun(
                 "mirrors",
-                BrokerMirrors.start(
-                        cluster,
-                        partitions,
-                        network.peers(),
-                        groups.local(),
-                        options::engineOptions,
-                        new BrokerMirrors.StoreOptions(
-                                config.mirroring().statePartitions(),
-                                config.mirroring().stateReplicas(),
-                                config.replicationFactor()),
-                        credentials,
-                        clock,
-                        registry,
-                        BrokerOptions::problem,
-                        options::topicDefault,
-                        partitions.cleaning(),
-                        new MirrorAclsPort(securityWriter, security.authorizer())));
+                BrokerMirrors.start(node, metadata, groups.local(), options.mirrorOptions(credentials), registry));
         runningMirrors = mirrors;
         exposition.addOffsets(config, cluster, partitions, groups.groups(), mirrors.calls());
         exposition.addCertificates(security::certificateExpiry, cluster, credentials);
@@ -512,7 +506,7 @@ public final class Broker implements AutoCloseable {
         families.add(HungDiskHandler.around(
                 mirrors.handlers(admission),
                 config.nodeId(),
-                node -> cluster.applied().brokers().isActive(node),
+                id -> cluster.applied().brokers().isActive(id),
                 hungDisks));
         families.add(MetadataApis.handlers(
                 cluster,

@@ -11,12 +11,14 @@ import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.core.txn.TxnLimits;
+import io.kagami.broker.mirror.BrokerMirrors;
 import io.kagami.broker.net.ConnectionLimits;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
 import io.kagami.log.clean.Compactor;
 import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.client.AdvertisedHosts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -53,17 +55,15 @@ final class BrokerOptions {
                 INFLATED_MIN, Math.min(INFLATED_MAX, Runtime.getRuntime().maxMemory() / 8));
     }
 
-    static String problem(String key, String value) {
-        return TopicConfigs.problem(Map.of(key, value)).orElse(null);
+    BrokerMirrors.Options mirrorOptions(MirrorCredentials credentials) {
+        return new BrokerMirrors.Options(
+                config.mirroring().statePartitions(),
+                config.mirroring().stateReplicas(),
+                this::engineOptions,
+                credentials);
     }
 
-    String topicDefault(String key) {
-        return TopicConfigs.known(key)
-                ? TopicConfigs.value(key, Map.of(), live.now().topicDefaults())
-                : null;
-    }
-
-    EngineOptions engineOptions() {
+    private EngineOptions engineOptions() {
         BrokerConfig.Mirroring wanted = live.now().mirroring();
         return new EngineOptions(
                 wanted.refreshIntervalMs(),

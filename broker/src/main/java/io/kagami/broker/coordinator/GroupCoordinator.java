@@ -126,15 +126,6 @@ public final class GroupCoordinator implements AutoCloseable {
         return shards.all();
     }
 
-    /**
-     * The hosts of all partitions, of which none may be missing; none while the topic was never needed.
-     *
-     * @throws ShardUnavailable COORDINATOR_NOT_AVAILABLE when a partition is not here (yet)
-     */
-    List<ShardHost> everyHost() {
-        return shards.every();
-    }
-
     /** Of partitions of its topic that cannot be read, a sentence each. Any thread. */
     public List<String> troubles() {
         return shards.troubles();

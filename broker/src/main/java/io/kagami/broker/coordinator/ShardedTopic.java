@@ -117,21 +117,6 @@ final class ShardedTopic<H extends ShardRuntime<?, ?>> {
         return list;
     }
 
-    /**
-     * The hosts of all partitions, of which none may be missing; none while the topic was never needed.
-     *
-     * @throws ShardUnavailable COORDINATOR_NOT_AVAILABLE when a partition is not here (yet)
-     */
-    List<H> every() {
-        List<H> all = all();
-        if (all.size() != count()) {
-            throw new ShardUnavailable(
-                    Errors.COORDINATOR_NOT_AVAILABLE,
-                    "only " + all.size() + " of " + count() + " partitions of " + name + " are here");
-        }
-        return all;
-    }
-
     /** Those that run. */
     Collection<H> open() {
         return hosts.values();

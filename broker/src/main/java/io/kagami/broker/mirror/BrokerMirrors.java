@@ -9,24 +9,30 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.OffsetRetention;
+import io.kagami.broker.mirror.ledger.LedgerHandler;
+import io.kagami.broker.mirror.ledger.LedgerStore;
+import io.kagami.broker.mirror.ports.ClusterGroups;
+import io.kagami.broker.mirror.ports.LocalBroker;
+import io.kagami.broker.mirror.ports.MirrorChanges;
+import io.kagami.broker.mirror.ports.SalvageLoop;
+import io.kagami.broker.mirror.shard.InternalTopic;
+import io.kagami.broker.mirror.shard.ShardContext;
+import io.kagami.broker.mirror.state.StateHandler;
+import io.kagami.broker.mirror.state.StateStore;
 import io.kagami.broker.mirror.verify.RecordVerifier;
-import io.kagami.broker.partition.CleaningGate;
 import io.kagami.broker.partition.Partitions;
-import io.kagami.broker.peer.Peers;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.credentials.MirrorCredentials;
-import io.kagami.mirror.ports.LocalAcls;
+import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.runtime.RunningMirrors;
 import io.kagami.mirror.status.MirrorPeer;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.platform.Tasks;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -37,30 +43,27 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The mirror engine in this broker: its ports, its handler, and the ear at the metadata that tells it what changed. */
+/** The mirror engine in this broker: its ports, its handlers, and the listener that passes it metadata changes. */
 public final class BrokerMirrors implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerMirrors.class);
     private static final long LOAD_WAIT_MS = 60_000;
-    private static final Executor LATER = Tasks.delayed(1_000, Tasks.blocking("mirror-retry"));
 
     /**
-     * How the topics are made that hold what mirrors store.
-     *
-     * @param partitions of {@code __mirror_state}
-     * @param replicas wanted; there are at most as many as there are brokers
-     * @param topicReplicas the replication factor of mirror topics
+     * @param statePartitions of {@code __mirror_state}
+     * @param stateReplicas of both internal topics, capped at the number of brokers
+     * @param engine is read again when a dynamic broker config changes
      */
-    public record StoreOptions(int partitions, int replicas, int topicReplicas) {}
+    public record Options(
+            int statePartitions, int stateReplicas, Supplier<EngineOptions> engine, MirrorCredentials credentials) {}
 
     private final Cluster cluster;
     private final Partitions partitions;
     private final NodeCalls calls;
+    private final Executor later;
     private final List<InternalTopic> internalTopics;
     private final StateStore states;
     private final LocalBroker local;
@@ -74,98 +77,53 @@ public final class BrokerMirrors implements AutoCloseable {
     private volatile boolean closed;
 
     private BrokerMirrors(
-            Cluster cluster,
-            Partitions partitions,
-            NodeCalls calls,
-            List<InternalTopic> internalTopics,
-            StateStore states,
-            LocalBroker local,
-            LedgerStore ledger,
-            MirrorChanges changes,
-            RunningMirrors engine,
-            SalvageLoop salvage,
-            Supplier<EngineOptions> options) {
-        this.cluster = cluster;
-        this.partitions = partitions;
-        this.calls = calls;
-        this.internalTopics = internalTopics;
-        this.states = states;
-        this.local = local;
-        this.ledger = ledger;
-        this.changes = changes;
-        this.engine = engine;
-        this.salvage = salvage;
-        this.inspections = new Inspections(engine);
-        this.verifier = new RecordVerifier(cluster, partitions, calls, inspections);
-        this.options = options;
-    }
-
-    /**
-     * Partitions must follow the cluster already: the engine is told of a topic after they are. Returns when what mirrors stored has been
-     * read and the topics that were stopped are writable, or after a while without: the mirrors begin then when it is read.
-     *
-     * @param options of the engine; asked again when settings of brokers have changed
-     * @param configProblem of a topic key and value: null, or why a topic here can't have it
-     * @param configDefault of a topic key: its value without an override
-     */
-    public static BrokerMirrors start(
-            Cluster cluster,
-            Partitions partitions,
-            Peers peers,
+            ShardContext node,
+            LocalCluster metadata,
             CoordinatorGroups groups,
-            Supplier<EngineOptions> options,
-            StoreOptions store,
-            MirrorCredentials credentials,
-            InstantSource clock,
-            MeterRegistry registry,
-            BiFunction<String, String, String> configProblem,
-            UnaryOperator<String> configDefault,
-            CleaningGate cleaning,
-            LocalAcls acls) {
-        SalvageLoop salvage = new SalvageLoop(partitions);
-        NodeCalls calls = new NodeCalls(cluster, peers);
-        InternalTopic stateTopic = InternalTopic.states(cluster, store.partitions(), store.replicas());
-        StateStore states = new StateStore(cluster, partitions, calls, stateTopic, clock, LATER);
+            Options options,
+            MeterRegistry registry) {
+        this.cluster = node.cluster();
+        this.partitions = node.partitions();
+        this.calls = node.calls();
+        this.later = node.later();
+        this.options = options.engine();
+        InternalTopic stateTopic = InternalTopic.states(cluster, options.statePartitions(), options.stateReplicas());
+        InternalTopic ledgerTopic = InternalTopic.ledger(cluster, options.stateReplicas());
+        this.internalTopics = List.of(stateTopic, ledgerTopic);
+        this.salvage = new SalvageLoop(partitions);
+        this.states = new StateStore(node, stateTopic);
         states.start();
-        InternalTopic ledgerTopic = InternalTopic.ledger(cluster, store.replicas());
-        LedgerStore ledger = new LedgerStore(cluster, partitions, calls, ledgerTopic, clock, registry, LATER);
+        this.ledger = new LedgerStore(node, ledgerTopic, registry);
         ledger.start();
-        MirrorChanges changes = new MirrorChanges(cluster, clock, LATER);
-        LocalBroker local = new LocalBroker(cluster, partitions, salvage, changes);
-        RunningMirrors engine = new RunningMirrors(
+        this.changes = new MirrorChanges(cluster, node.clock(), later);
+        this.local = new LocalBroker(cluster, partitions, salvage, changes);
+        this.engine = new RunningMirrors(
                 local,
-                new ClusterMetadataPort(
-                        cluster,
-                        configProblem,
-                        configDefault,
-                        store.topicReplicas(),
-                        cleaning,
-                        acls,
-                        partitions::fullDisks),
+                metadata,
                 states,
                 ledger,
                 new ClusterGroups(cluster, calls, groups, local),
                 states,
-                (node, mirror, timeoutMs) -> calls.on(node, MirrorPeer.class, mirror, timeoutMs),
-                options.get(),
-                credentials,
-                clock,
+                (id, mirror, timeoutMs) -> calls.on(id, MirrorPeer.class, mirror, timeoutMs),
+                options.engine().get(),
+                options.credentials(),
+                node.clock(),
                 registry);
         calls.serve(MirrorPeer.class, engine::peer);
-        BrokerMirrors mirrors = new BrokerMirrors(
-                cluster,
-                partitions,
-                calls,
-                List.of(stateTopic, ledgerTopic),
-                states,
-                local,
-                ledger,
-                changes,
-                engine,
-                salvage,
-                options);
+        this.inspections = new Inspections(engine);
+        this.verifier = new RecordVerifier(cluster, partitions, calls, inspections);
+    }
+
+    /** Returns when the mirror state is loaded and the stopped topics are writable. After a timeout it returns anyway, and the mirrors start later. */
+    public static BrokerMirrors start(
+            ShardContext node,
+            LocalCluster metadata,
+            CoordinatorGroups groups,
+            Options options,
+            MeterRegistry registry) {
+        BrokerMirrors mirrors = new BrokerMirrors(node, metadata, groups, options, registry);
         mirrors.awaitStates();
-        cluster.listen(mirrors::onChange);
+        node.cluster().listen(mirrors::onChange);
         return mirrors;
     }
 
@@ -199,13 +157,16 @@ public final class BrokerMirrors implements AutoCloseable {
 
     /**
      * Releases the partitions whose stop had ended before this start, so that clients do not find them read-only. Data of an earlier format has
-     * no release recorded at all. In a cluster, the engine does this on each leader.
+     * no release recorded at all. The engine does the same for the partitions that this broker comes to lead later.
      */
     private CompletionStage<Void> releaseStopped() {
         List<CompletableFuture<Void>> releases = new ArrayList<>();
         for (TopicImage topic : cluster.image().topics().values()) {
-            boolean due = topic.stopping() && cluster.image().brokers().singleNode();
+            boolean due = topic.stopping();
             for (int number = 0; due && number < topic.partitions(); number++) {
+                if (!topic.partition(number).ledBy(cluster.nodeId())) {
+                    continue;
+                }
                 PartitionId id = new PartitionId(topic.id(), number);
                 int tenure = topic.partition(number).electedEpoch();
                 releases.add(states.read(id)
@@ -235,9 +196,7 @@ public final class BrokerMirrors implements AutoCloseable {
         boolean relevant = before.mirrors() != after.mirrors()
                 || before.topics() != after.topics()
                 || before.brokers().singleNode() != after.brokers().singleNode();
-        if (relevant
-                && !closed
-                && (after.brokers().singleNode() || after.brokers().isBroker(cluster.nodeId()))) {
+        if (relevant && !closed && after.brokers().isBroker(cluster.nodeId())) {
             engine.apply(after.mirrors().values());
         }
         if (before.mirrors() != after.mirrors() || !before.brokers().equals(after.brokers())) {
@@ -251,7 +210,7 @@ public final class BrokerMirrors implements AutoCloseable {
                 && !cluster.image().mirrors().isEmpty()
                 && !cluster.image().brokers().singleNode()) {
             topic.ensure().exceptionally(failure -> {
-                LATER.execute(() -> createForCluster(topic));
+                later.execute(() -> createForCluster(topic));
                 return null;
             });
         }

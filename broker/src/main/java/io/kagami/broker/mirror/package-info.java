@@ -1,2 +1,2 @@
-/** The broker side of the mirror engine's ports. */
+/** Connects the mirror engine to the broker. */
 package io.kagami.broker.mirror;

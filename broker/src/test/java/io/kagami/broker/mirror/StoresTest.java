@@ -6,10 +6,18 @@ import static org.awaitility.Awaitility.await;
 
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Releases;
+import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.core.mirror.LedgerJson;
-import io.kagami.broker.mirror.LedgerCalls.Line;
+import io.kagami.broker.mirror.ledger.LedgerCalls;
+import io.kagami.broker.mirror.ledger.LedgerCalls.Line;
+import io.kagami.broker.mirror.ledger.LedgerStore;
+import io.kagami.broker.mirror.shard.InternalTopic;
+import io.kagami.broker.mirror.shard.LogBytes;
+import io.kagami.broker.mirror.shard.ShardContext;
+import io.kagami.broker.mirror.state.StateCalls;
+import io.kagami.broker.mirror.state.StateStore;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.peer.NoPeers;
@@ -88,11 +96,10 @@ class StoresTest {
         cluster.prepare(partitions::follow);
         registry = new SimpleMeterRegistry();
         calls = new NodeCalls(cluster, new NoPeers());
-        states = new StateStore(
-                cluster, partitions, calls, InternalTopic.states(cluster, 4, 3), InstantSource.system(), later);
+        ShardContext node = new ShardContext(cluster, partitions, calls, InstantSource.system(), later);
+        states = new StateStore(node, InternalTopic.states(cluster, 4, 3));
         states.start();
-        ledger = new LedgerStore(
-                cluster, partitions, calls, InternalTopic.ledger(cluster, 3), InstantSource.system(), registry, later);
+        ledger = new LedgerStore(node, InternalTopic.ledger(cluster, 3), registry);
         ledger.start();
         get(states.loaded());
         load();
@@ -156,7 +163,7 @@ class StoresTest {
     void statesAndPositionsAreThereAfterARestartAndTheTopicIsMadeWhenFirstNeeded() {
         get(cluster.createMirror("m", Map.of()));
         create("t", ID, 9);
-        assertThat(cluster.image().topics()).doesNotContainKey(InternalTopic.STATE);
+        assertThat(cluster.image().topics()).doesNotContainKey(OwnTopics.MIRROR_STATE);
         for (int p = 0; p < 9; p++) {
             assertThat(get(states.propose(at(p), in(Phase.LOG_ALIGNMENT), 0)).stateEpoch())
                     .isEqualTo(1);
@@ -168,7 +175,7 @@ class StoresTest {
         assertThat(get(states.putLastPosition("source", ID, 3, new LastPosition(stopId, "m", 4, 7, 7))))
                 .isEqualTo(position);
         List<PartitionState> before = statesOf(9);
-        assertThat(cluster.image().topics().get(InternalTopic.STATE).partitions())
+        assertThat(cluster.image().topics().get(OwnTopics.MIRROR_STATE).partitions())
                 .isEqualTo(4);
         restart();
         assertThat(statesOf(9)).isEqualTo(before);
@@ -444,11 +451,11 @@ class StoresTest {
         Releases.of(cluster, "t");
         get(cluster.deleteMirror("m"));
         Awaitility.await()
-                .until(() -> batches(InternalTopic.STATE).stream()
+                .until(() -> batches(OwnTopics.MIRROR_STATE).stream()
                                 .mapToLong(batch -> batch.lastOffset() - batch.baseOffset() + 1)
                                 .sum()
                         == 2L * groups);
-        assertThat(batches(InternalTopic.STATE)).allMatch(batch -> batch.sizeInBytes() < 1_100_000);
+        assertThat(batches(OwnTopics.MIRROR_STATE)).allMatch(batch -> batch.sizeInBytes() < 1_100_000);
     }
 
     @Test
@@ -479,7 +486,7 @@ class StoresTest {
                 .mapToObj(stop -> ledger.add(largeReceipt(stop)))
                 .toList()
                 .forEach(StoresTest::get);
-        assertThat(batches(InternalTopic.LEDGER)).allMatch(batch -> batch.sizeInBytes() < 1_400_000);
+        assertThat(batches(OwnTopics.MIRROR_LEDGER)).allMatch(batch -> batch.sizeInBytes() < 1_400_000);
     }
 
     @Test
@@ -508,7 +515,7 @@ class StoresTest {
                         5,
                         LedgerJson.identity(receipt).getBytes(StandardCharsets.UTF_8),
                         LedgerJson.write(receipt).getBytes(StandardCharsets.UTF_8)));
-        get(partitions.get(InternalTopic.LEDGER, 0).orElseThrow().append(batch.build()));
+        get(partitions.get(OwnTopics.MIRROR_LEDGER, 0).orElseThrow().append(batch.build()));
         restart();
         List<Receipt> read = new ArrayList<>();
         for (long offset = 0; offset >= 0; ) {

@@ -64,7 +64,7 @@ public interface LocalGroups {
     /** Completes when all completed commits are on disk. */
     CompletionStage<Void> flush();
 
-    /** After this, no change that was decided before the call is applied to the partition. Within one node, the order of the calls ensures that. */
+    /** After this, no change that was decided before the call is applied to the partition. */
     default CompletionStage<Void> fenceCommits(MirrorPartition partition) {
         return CompletableFuture.completedFuture(null);
     }

@@ -16,16 +16,10 @@ import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.peer.Peers;
 import io.kagami.broker.time.Clocks;
-import io.kagami.protocol.client.Connection;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.Errors;
 
 /** The group and the transaction family, wired: who answers which api key. */
 public final class GroupApis implements AutoCloseable {
@@ -37,13 +31,6 @@ public final class GroupApis implements AutoCloseable {
         this.coordinator = coordinator;
         this.transactions = transactions;
         this.handlers = handlers;
-    }
-
-    /** As the other, for a single node with Kafka's defaults for transactions. */
-    public static GroupApis start(Cluster cluster, Partitions partitions, GroupOptions options, InstantSource clock) {
-        GroupApis apis = start(cluster, partitions, new NoPeers(), options, TxnOptions.DEFAULT, Clocks.of(clock));
-        apis.openTransactions();
-        return apis;
     }
 
     /** Starts to load the groups; {@link #openTransactions} must follow. */
@@ -106,12 +93,6 @@ public final class GroupApis implements AutoCloseable {
         transactions.open();
     }
 
-    /** For a broker that lives as long as the process: see {@link #start}. */
-    public static Map<Short, Handler> handlers(
-            Cluster cluster, Partitions partitions, GroupOptions options, InstantSource clock) {
-        return start(cluster, partitions, options, clock).handlers();
-    }
-
     public Map<Short, Handler> handlers() {
         return handlers;
     }
@@ -146,18 +127,5 @@ public final class GroupApis implements AutoCloseable {
     public void close() {
         transactions.close();
         coordinator.close();
-    }
-
-    /** A single node leads every partition, so it sends no requests. */
-    private static final class NoPeers implements Peers {
-        @Override
-        public CompletionStage<Connection> connect(int broker) {
-            return CompletableFuture.failedFuture(Errors.BROKER_NOT_AVAILABLE.exception());
-        }
-
-        @Override
-        public CompletionStage<ApiMessage> request(int broker, ApiMessage request) {
-            return CompletableFuture.failedFuture(Errors.BROKER_NOT_AVAILABLE.exception());
-        }
     }
 }

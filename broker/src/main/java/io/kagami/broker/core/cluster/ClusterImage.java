@@ -88,4 +88,10 @@ public interface ClusterImage {
     default ReplicationPolicy policy(TopicImage topic) {
         return ReplicationPolicy.of(topic, brokers(), brokerConfigs());
     }
+
+    /** Returns 0 if the topic does not exist. */
+    default int partitionCount(String topic) {
+        TopicImage found = topics().get(topic);
+        return found == null ? 0 : found.partitions();
+    }
 }

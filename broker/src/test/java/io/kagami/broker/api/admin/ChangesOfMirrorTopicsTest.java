@@ -7,13 +7,18 @@ import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.HostPort;
 import io.kagami.broker.api.coordinators.GroupApis;
 import io.kagami.broker.api.coordinators.GroupOptions;
+import io.kagami.broker.api.coordinators.TxnOptions;
 import io.kagami.broker.api.produce.ProduceHandler;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Releases;
 import io.kagami.broker.core.group.GroupLimits;
+import io.kagami.broker.mirror.ports.ClusterGroups;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.peer.NoPeers;
+import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.broker.time.Clocks;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
@@ -191,8 +196,11 @@ class ChangesOfMirrorTopicsTest {
         GroupApis groups = GroupApis.start(
                 cluster,
                 partitions,
+                new NoPeers(),
                 GroupOptions.defaults(listener -> new HostPort("here", 9092)).with(GroupLimits.DEFAULT, 1, 600_000),
-                clock);
+                TxnOptions.DEFAULT,
+                Clocks.of(clock));
+        groups.openTransactions();
         handlers.putAll(groups.handlers());
         handlers.putAll(MetadataApis.handlers(
                 cluster,
@@ -205,7 +213,10 @@ class ChangesOfMirrorTopicsTest {
                 .toCompletableFuture()
                 .join();
         // makes the topic of the coordinators and waits until it is read
-        groups.local().commit("g", Map.of()).toCompletableFuture().join();
+        new ClusterGroups(cluster, new NodeCalls(cluster, new NoPeers()), groups.local(), null)
+                .commit("g", Map.of())
+                .toCompletableFuture()
+                .join();
         closing.addAll(List.of(groups, partitions::close, loops, logs, cluster));
     }
 

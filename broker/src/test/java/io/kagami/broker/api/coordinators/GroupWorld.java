@@ -6,9 +6,13 @@ import io.kagami.broker.coordinator.TxnCoordinator;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupLimits;
+import io.kagami.broker.mirror.ports.ClusterGroups;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.peer.NoPeers;
+import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.broker.time.Clocks;
 import io.kagami.log.Appended;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
@@ -94,14 +98,23 @@ final class GroupWorld implements AutoCloseable {
         apis = GroupApis.start(
                 cluster,
                 table,
+                new NoPeers(),
                 GroupOptions.defaults(listener -> new HostPort("broker." + listener, 9092))
                         .with(limits, OFFSETS_PARTITIONS, 600_000)
                         .withStateBytesMax(stateBytesMax),
-                InstantSource.system());
+                TxnOptions.DEFAULT,
+                Clocks.of(InstantSource.system()));
+        apis.openTransactions();
     }
 
+    /** Creates the topics "t" and "u", because a mirror commits offsets only for partitions that exist. */
     LocalGroups local() {
-        return apis.local();
+        for (String topic : List.of("t", "u")) {
+            if (cluster.image().partitionCount(topic) == 0) {
+                createTopic(topic, 2);
+            }
+        }
+        return new ClusterGroups(cluster, new NodeCalls(cluster, new NoPeers()), apis.local(), null);
     }
 
     TxnCoordinator transactions() {

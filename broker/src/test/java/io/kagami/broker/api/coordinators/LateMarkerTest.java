@@ -15,6 +15,8 @@ import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.peer.NoPeers;
+import io.kagami.broker.time.Clocks;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
@@ -99,8 +101,11 @@ class LateMarkerTest {
         apis = GroupApis.start(
                 cluster,
                 partitions,
+                new NoPeers(),
                 GroupOptions.defaults(listener -> new HostPort("localhost", 9092)),
-                InstantSource.system());
+                TxnOptions.DEFAULT,
+                Clocks.of(InstantSource.system()));
+        apis.openTransactions();
     }
 
     private Partition partition(String topic) {

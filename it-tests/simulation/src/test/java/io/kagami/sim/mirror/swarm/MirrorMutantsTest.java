@@ -203,7 +203,10 @@ class MirrorMutantsTest {
                     "a raise can lower the leader epoch",
                     Invariant.LEADER_EPOCHS,
                     Scenario.STOP_WITH_OPEN_TRANSACTIONS::run,
-                    edit("broker/mirror/EpochRaises", "known.leaderEpoch() >= epoch", "known.leaderEpoch() == epoch"),
+                    edit(
+                            "broker/mirror/ports/EpochRaises",
+                            "known.leaderEpoch() >= epoch",
+                            "known.leaderEpoch() == epoch"),
                     edit(
                             "broker/core/cluster/ClusterState",
                             "each.epoch() > partitions.get(number).leaderEpoch()",
@@ -231,8 +234,8 @@ class MirrorMutantsTest {
                     "a former leader rewinds groups",
                     Invariant.SYNCED_OFFSETS,
                     Scenario.LATE_REWIND::run,
-                    never("broker/mirror/ClusterGroups", "!topic.partition(partition.partition()).ledBy(sender)"),
-                    never("broker/mirror/LedgerLog", "!partition.ledBy(sender)")),
+                    never("broker/mirror/ports/ClusterGroups", "!topic.partition(partition.partition()).ledBy(sender)"),
+                    never("broker/mirror/ledger/LedgerLog", "!partition.ledBy(sender)")),
             mutant(
                     "a new leader names no truncation point",
                     Invariant.CONSISTENCY,
@@ -291,7 +294,7 @@ class MirrorMutantsTest {
                     Invariant.CLEAN_STOP,
                     Scenario.STOP_WITH_A_HUNG_FOLLOWER::run,
                     edit(
-                            "broker/mirror/LocalBroker",
+                            "broker/mirror/ports/LocalBroker",
                             "reset -> replicated(local)",
                             "reset -> CompletableFuture.completedFuture(position(local, local.view()))"),
                     edit("mirror/core/StopSequence", "if (at.highWatermark() < at.endOffset()) {", "if (false) {")));

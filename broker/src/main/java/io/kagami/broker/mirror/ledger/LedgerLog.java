@@ -1,0 +1,356 @@
+package io.kagami.broker.mirror.ledger;
+
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.mirror.LedgerJson;
+import io.kagami.broker.core.mirror.StoreRow;
+import io.kagami.broker.mirror.shard.GroupCommit;
+import io.kagami.broker.mirror.shard.InternalTopic;
+import io.kagami.broker.mirror.shard.LedShards;
+import io.kagami.broker.mirror.shard.LedShards.Shard;
+import io.kagami.broker.mirror.shard.LogScan;
+import io.kagami.broker.mirror.shard.RecordLog;
+import io.kagami.broker.mirror.shard.ShardContext;
+import io.kagami.broker.partition.Partition;
+import io.kagami.log.StorageFault;
+import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.Receipt;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Serves {@code __mirror_ledger} while this broker leads it: entries and receipts stay in the log; in memory is where each identity has its first record.
+ * Thread-safe; nothing blocks but {@link #read}, which reads a bounded piece of the log.
+ */
+final class LedgerLog implements LedgerCalls, AutoCloseable {
+    /** Beyond it the oldest identities are forgotten, and a repeat of those would be written again. */
+    private static final int IDENTITIES_MAX = 1_000_000;
+
+    private final Cluster cluster;
+    private final InternalTopic topic;
+    private final LedgerMeters meters;
+    private final LedShards<Adds, Index> shards;
+
+    private record Counted(String mirror, LedgerEntry.Kind kind) {}
+
+    /** What is known of an identity: the offset of its record, or while that is being written the text itself. */
+    private record Known(long offset, String text) {}
+
+    LedgerLog(ShardContext node, InternalTopic topic, MeterRegistry registry) {
+        this.cluster = node.cluster();
+        this.topic = topic;
+        // A single node also reports its incidents while no ledger exists, because no other node can count them twice.
+        this.meters = new LedgerMeters(
+                registry,
+                () -> cluster.image().brokers().singleNode()
+                        || node.partitions().get(topic.name(), 0).isPresent());
+        this.shards = new LedShards<>(node, topic, tenure -> new Index(), loaded -> {});
+    }
+
+    /**
+     * Opens or closes the log as its leadership is now.
+     *
+     * @param incidents the number of entries that the metadata adds, by mirror and kind
+     */
+    void follow(Map<String, Map<String, Long>> incidents) {
+        shards.follow();
+        meters.follow();
+        incidents.forEach((mirror, kinds) -> kinds.forEach((kind, number) -> meters.publish(mirror, kind, number)));
+    }
+
+    /** Where each identity is; on the loop of the log. */
+    private final class Index implements GroupCommit.Contents<Adds> {
+        private Map<Uuid, Long> offsets = new LinkedHashMap<>();
+        private Map<Counted, Long> counts = new HashMap<>();
+        /** Number of entries by mirror and kind; any thread. */
+        private volatile Map<Counted, Long> numbers = Map.of();
+
+        @Override
+        public void clear() {
+            offsets = new LinkedHashMap<>();
+            counts = new HashMap<>();
+        }
+
+        @Override
+        public void replay(long offset, byte[] key, byte[] value) {
+            String identity = new String(key, StandardCharsets.UTF_8);
+            if (value != null) {
+                LedgerEntry entryOrNull = LedgerJson.isReceipt(identity)
+                        ? null
+                        : LedgerJson.readEntry(new String(value, StandardCharsets.UTF_8));
+                apply(offset, new Added(identity, entryOrNull));
+            }
+        }
+
+        private void apply(long offset, Added added) {
+            LedgerEntry entry = added.entryOrNull();
+            if (entry != null && entry.kind() == LedgerEntry.Kind.CUT_CALLED_OFF) {
+                offsets.remove(hash(added.identity()));
+                counts.computeIfPresent(
+                        new Counted(entry.mirror(), LedgerJson.kind(added.identity())),
+                        (counted, number) -> number == 1 ? null : number - 1);
+            } else if (remember(hash(added.identity()), offset) && entry != null) {
+                counts.merge(new Counted(entry.mirror(), entry.kind()), 1L, Long::sum);
+            }
+        }
+
+        /** False when it was known. */
+        private boolean remember(Uuid hash, long offset) {
+            if (offsets.putIfAbsent(hash, offset) != null) {
+                return false;
+            }
+            if (offsets.size() > IDENTITIES_MAX) {
+                offsets.remove(offsets.keySet().iterator().next());
+            }
+            return true;
+        }
+
+        @Override
+        public void loaded() {
+            publish();
+        }
+
+        private void publish() {
+            numbers = Map.copyOf(counts);
+            counts.forEach((tags, number) -> meters.publish(tags.mirror(), tags.kind(), number));
+        }
+
+        @Override
+        public Adds begin() {
+            return new Adds(this);
+        }
+    }
+
+    /** A record of the ledger; a receipt has no entry. */
+    private record Added(String identity, LedgerEntry entryOrNull) {}
+
+    /** Entries that become durable together. */
+    private static final class Adds implements GroupCommit.Batch {
+        private final Index index;
+        /** By identity the text that counts after this batch; empty when it is taken back. */
+        private final Map<String, Optional<String>> texts = new HashMap<>();
+
+        private final List<StoreRow> rows = new ArrayList<>();
+        private final List<Added> added = new ArrayList<>();
+
+        private long bytes;
+
+        Adds(Index index) {
+            this.index = index;
+        }
+
+        Known add(String identity, String text, LedgerEntry entryOrNull) {
+            Optional<Known> first = known(identity);
+            if (first.isEmpty()) {
+                write(identity, text, entryOrNull, Optional.of(text));
+            }
+            return first.orElseGet(() -> new Known(-1, text));
+        }
+
+        Void takeBack(String identity, LedgerEntry calledOff) {
+            if (known(identity).isPresent()) {
+                write(identity, LedgerJson.write(calledOff), calledOff, Optional.empty());
+            }
+            return null;
+        }
+
+        private Optional<Known> known(String identity) {
+            Optional<String> text = texts.get(identity);
+            return text != null
+                    ? text.map(there -> new Known(-1, there))
+                    : Optional.ofNullable(index.offsets.get(hash(identity))).map(offset -> new Known(offset, null));
+        }
+
+        private void write(String identity, String text, LedgerEntry entryOrNull, Optional<String> counts) {
+            texts.put(identity, counts);
+            rows.add(new StoreRow(identity.getBytes(StandardCharsets.UTF_8), text.getBytes(StandardCharsets.UTF_8)));
+            added.add(new Added(identity, entryOrNull));
+            bytes += text.length();
+        }
+
+        @Override
+        public long bytes() {
+            return bytes;
+        }
+
+        @Override
+        public List<StoreRow> rows() {
+            return rows;
+        }
+
+        @Override
+        public void apply(long baseOffset) {
+            long offset = baseOffset;
+            for (Added one : added) {
+                index.apply(offset++, one);
+            }
+            index.publish();
+        }
+    }
+
+    private static Uuid hash(String identity) {
+        try {
+            byte[] sha = MessageDigest.getInstance("SHA-256").digest(identity.getBytes(StandardCharsets.UTF_8));
+            java.nio.ByteBuffer bytes = java.nio.ByteBuffer.wrap(sha);
+            return new Uuid(bytes.getLong(), bytes.getLong());
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError(e); // every Java has it
+        }
+    }
+
+    @Override
+    public CompletionStage<String> addEntry(int sender, LedgerEntry entry) {
+        return add(LedgerJson.identity(entry), LedgerJson.write(entry), entry, () -> requireLeader(sender, entry));
+    }
+
+    private void requireLeader(int sender, LedgerEntry entry) {
+        if (cluster.image()
+                .partition(new PartitionId(entry.topicId(), entry.partition()))
+                .filter(partition -> !partition.ledBy(sender))
+                .isPresent()) {
+            throw new Refused(Errors.FENCED_LEADER_EPOCH.code(), "node " + sender + " no longer leads the partition");
+        }
+    }
+
+    @Override
+    public CompletionStage<String> addReceipt(String json) {
+        return add(LedgerJson.identity(LedgerJson.readReceipt(json)), json, null, () -> {});
+    }
+
+    /** @param check runs on the log's loop, and may throw a refusal */
+    private CompletionStage<String> add(String identity, String text, LedgerEntry entryOrNull, Runnable check) {
+        Shard<Adds, Index> shard = shards.get(0);
+        return shard.submit(adds -> {
+                    check.run();
+                    return adds.add(identity, text, entryOrNull);
+                })
+                .thenApply(found -> found.text() != null ? found.text() : textAt(shard.partition(), found));
+    }
+
+    /** A former leader's entry stays, because its successor may have made the same truncation. */
+    @Override
+    public CompletionStage<Void> takeBack(int sender, LedgerEntry entry, long nowMs) {
+        return shards.get(0).submit(adds -> {
+            requireLeader(sender, entry);
+            return adds.takeBack(LedgerJson.identity(entry), entry.calledOff(nowMs));
+        });
+    }
+
+    /** Completes when the whole log is known to be committed. */
+    private CompletionStage<Shard<Adds, Index>> loaded() {
+        Shard<Adds, Index> shard = shards.get(0);
+        return shard.isLoaded() ? CompletableFuture.completedFuture(shard) : shard.submit(adds -> shard);
+    }
+
+    @Override
+    public CompletionStage<Map<LedgerEntry.Kind, Long>> count(String mirror) {
+        return loaded().thenApply(shard -> {
+            Map<LedgerEntry.Kind, Long> found = new EnumMap<>(LedgerEntry.Kind.class);
+            shard.contents().numbers.forEach((key, number) -> {
+                if (key.mirror().equals(mirror)) {
+                    found.put(key.kind(), number);
+                }
+            });
+            return found;
+        });
+    }
+
+    private static String textAt(Partition partition, Known found) {
+        String[] text = new String[1];
+
+        new LogScan(partition::view, found.offset(), partition.view().endOffset()).step((offset, key, value) -> {
+            if (offset == found.offset()) {
+                text[0] = new String(value, StandardCharsets.UTF_8);
+            }
+        });
+        if (text[0] == null) {
+            throw new IllegalStateException(
+                    "the record at offset " + found.offset() + " of " + partition.topic() + " no longer exists");
+        }
+        return text[0];
+    }
+
+    /** A log with one replica can be read even if it takes no writes, as when its disk is full. */
+    @Override
+    public CompletionStage<Page> read(long fromOffset, boolean receipts) {
+        Shard<Adds, Index> led = shards.get(0);
+        boolean onlyReplica = topic.image()
+                .filter(ledger -> ledger.partition(0).replicas().size() <= 1)
+                .isPresent();
+        return (onlyReplica ? CompletableFuture.completedFuture(led) : loaded())
+                .thenApply(shard -> page(shard.partition(), fromOffset, receipts));
+    }
+
+    private static Page page(Partition partition, long fromOffset, boolean receipts) {
+        if (!partition.readable()) {
+            // A log that could not be opened has an empty view.
+            throw new StorageFault("its log is offline: " + partition.trouble(), null);
+        }
+        long end = partition.highWatermark();
+        long from = Math.max(fromOffset, partition.view().startOffset());
+        if (from >= end) {
+            return new Page(List.of(), -1);
+        }
+        LogScan scan = new LogScan(partition::view, from, end);
+        PageBuilder page = new PageBuilder(receipts);
+        boolean more = scan.step(page);
+        return page.build(more ? scan.offset() : -1);
+    }
+
+    /** Ends a page within a batch if necessary, because an earlier release wrote batches of any size. */
+    private static final class PageBuilder implements RecordLog.Rows {
+        private final boolean receipts;
+        private final List<Line> lines = new ArrayList<>();
+        private long bytes;
+        private long firstOmittedOffset = -1;
+
+        PageBuilder(boolean receipts) {
+            this.receipts = receipts;
+        }
+
+        @Override
+        public void row(long offset, byte[] key, byte[] value) {
+            if (value == null || LedgerJson.isReceipt(new String(key, StandardCharsets.UTF_8)) != receipts) {
+                return;
+            }
+            if (bytes < LogScan.CHUNK_BYTES) {
+                lines.add(line(new String(value, StandardCharsets.UTF_8), receipts));
+                bytes += value.length;
+            } else if (firstOmittedOffset < 0) {
+                firstOmittedOffset = offset;
+            }
+        }
+
+        Page build(long nextBatchOffset) {
+            return new Page(lines, firstOmittedOffset < 0 ? nextBatchOffset : firstOmittedOffset);
+        }
+    }
+
+    private static Line line(String text, boolean isReceipt) {
+        if (isReceipt) {
+            Receipt receipt = LedgerJson.readReceipt(text);
+            return new Line(receipt.mirror(), receipt.topic(), text);
+        }
+        LedgerEntry entry = LedgerJson.readEntry(text);
+        return new Line(entry.mirror(), entry.topic(), text);
+    }
+
+    @Override
+    public void close() {
+        shards.close();
+    }
+}

@@ -1,0 +1,171 @@
+package io.kagami.broker.mirror.ports;
+
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.CoordinatorGroups;
+import io.kagami.broker.coordinator.OffsetsTopic;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.mirror.shard.ShardRouter;
+import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.mirror.ports.LocalPartitions;
+import io.kagami.mirror.ports.MirrorPartition;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The consumer groups of the whole cluster. A request for all groups needs every partition of {@code __consumer_offsets}. Thread-safe. */
+public final class ClusterGroups implements LocalGroups {
+    /** {@link LocalGroups} for one partition of {@code __consumer_offsets}, on its leader. */
+    interface GroupCalls {
+        CompletionStage<Standing> standing(int shard, String group, List<At> partitions);
+
+        CompletionStage<Map<String, Standing>> standings(int shard, Set<String> topics);
+
+        CompletionStage<Set<At>> commit(int shard, String group, Map<At, Change> changes);
+
+        CompletionStage<Void> flush(int shard);
+
+        CompletionStage<List<Rewound>> rewind(int shard, int sender, At partition, long toOffset, int leaderEpoch);
+
+        CompletionStage<Map<String, Committed>> committed(int shard, At partition);
+    }
+
+    private final Cluster cluster;
+    private final CoordinatorGroups local;
+    private final LocalPartitions logs;
+    private final ShardRouter<GroupCalls> router;
+
+    public ClusterGroups(Cluster cluster, NodeCalls calls, CoordinatorGroups local, LocalPartitions logs) {
+        this.cluster = cluster;
+        this.local = local;
+        this.logs = logs;
+        this.router = new ShardRouter<>(cluster, calls, OffsetsTopic.NAME, GroupCalls.class, new Served());
+    }
+
+    private int shards() {
+        return cluster.image().partitionCount(OffsetsTopic.NAME);
+    }
+
+    private <T> CompletionStage<T> onShardOf(String group, BiFunction<GroupCalls, Integer, CompletionStage<T>> work) {
+        int shard = OffsetsTopic.partitionOf(group, shards());
+        return router.call(shard, calls -> work.apply(calls, shard));
+    }
+
+    private <T> CompletionStage<List<T>> onEveryShard(BiFunction<GroupCalls, Integer, CompletionStage<T>> work) {
+        List<CompletableFuture<T>> parts = IntStream.range(0, shards())
+                .mapToObj(shard -> router.call(shard, calls -> work.apply(calls, shard)))
+                .toList();
+        return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> parts.stream().map(CompletableFuture::join).toList());
+    }
+
+    private static <T> Map<String, T> merge(List<Map<String, T>> parts) {
+        Map<String, T> all = new TreeMap<>();
+        parts.forEach(all::putAll);
+        return all;
+    }
+
+    @Override
+    public CompletionStage<Standing> standing(String group, Collection<At> partitions) {
+        return shards() == 0
+                ? CompletableFuture.completedFuture(Standing.NONE)
+                : onShardOf(group, (calls, shard) -> calls.standing(shard, group, List.copyOf(partitions)));
+    }
+
+    @Override
+    public CompletionStage<Map<String, Standing>> standings(Set<String> topics) {
+        return onEveryShard((calls, shard) -> calls.standings(shard, topics)).thenApply(ClusterGroups::merge);
+    }
+
+    @Override
+    public CompletionStage<Set<At>> commit(String group, Map<At, Change> changes) {
+        return local.ensureTopic()
+                .thenCompose(exists -> onShardOf(group, (calls, shard) -> calls.commit(shard, group, changes)));
+    }
+
+    @Override
+    public CompletionStage<Void> flush() {
+        return onEveryShard(GroupCalls::flush).thenApply(flushed -> null);
+    }
+
+    /** A group's coordinator sees the new leader epoch before any later call of this node, and then refuses the changes with an older one. */
+    @Override
+    public CompletionStage<Void> fenceCommits(MirrorPartition partition) {
+        return logs.position(partition)
+                .map(log -> logs.raiseLeaderEpoch(partition, Math.addExact(log.leaderEpoch(), 1))
+                        .<Void>thenApply(raised -> null))
+                .orElseGet(() -> CompletableFuture.failedFuture(
+                        new Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "this node no longer leads " + partition)));
+    }
+
+    @Override
+    public CompletionStage<List<Rewound>> rewind(String topic, int partition, long toOffset, int leaderEpoch) {
+        return onEveryShard((calls, shard) ->
+                        calls.rewind(shard, cluster.nodeId(), new At(topic, partition), toOffset, leaderEpoch))
+                .thenApply(lists -> lists.stream().flatMap(List::stream).toList());
+    }
+
+    @Override
+    public CompletionStage<Map<String, Committed>> committed(String topic, int partition) {
+        return onEveryShard((calls, shard) -> calls.committed(shard, new At(topic, partition)))
+                .thenApply(ClusterGroups::merge);
+    }
+
+    private final class Served implements GroupCalls {
+
+        @Override
+        public CompletionStage<Standing> standing(int shard, String group, List<At> partitions) {
+            return local.standing(shard, group, partitions);
+        }
+
+        @Override
+        public CompletionStage<Map<String, Standing>> standings(int shard, Set<String> topics) {
+            return local.standings(shard, topics);
+        }
+
+        @Override
+        public CompletionStage<Set<At>> commit(int shard, String group, Map<At, Change> changes) {
+            return local.commit(shard, group, changes, this::isCurrent);
+        }
+
+        private boolean isCurrent(At at, Change change) {
+            TopicImage topic = cluster.image().topics().get(at.topic());
+            return topic != null
+                    && at.partition() < topic.partitions()
+                    && topic.partition(at.partition()).leaderEpoch() <= change.partitionEpoch();
+        }
+
+        @Override
+        public CompletionStage<Void> flush(int shard) {
+            return local.flush(shard);
+        }
+
+        @Override
+        public CompletionStage<List<Rewound>> rewind(
+                int shard, int sender, At partition, long toOffset, int leaderEpoch) {
+            // A former leader that resumes after a pause would rewind groups that have since read its successor's
+            // records.
+            TopicImage topic = cluster.image().topics().get(partition.topic());
+            if (topic == null
+                    || partition.partition() >= topic.partitions()
+                    || !topic.partition(partition.partition()).ledBy(sender)) {
+                return CompletableFuture.failedFuture(new Refused(
+                        Errors.FENCED_LEADER_EPOCH.code(), "node " + sender + " no longer leads the partition"));
+            }
+            return local.rewind(shard, partition, toOffset, leaderEpoch);
+        }
+
+        @Override
+        public CompletionStage<Map<String, Committed>> committed(int shard, At partition) {
+            return local.committed(shard, partition);
+        }
+    }
+}

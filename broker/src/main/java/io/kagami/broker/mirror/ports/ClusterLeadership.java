@@ -1,0 +1,117 @@
+package io.kagami.broker.mirror.ports;
+
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.CurrentImage;
+import io.kagami.broker.core.cluster.BrokerImage;
+import io.kagami.broker.core.cluster.Leaderless;
+import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.mirror.ports.Leadership;
+import io.kagami.mirror.ports.MirrorPartition;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** The roles according to the metadata. A mirror's coordinator is the leader of the partition of {@code __mirror_state} that its name hashes to. */
+public record ClusterLeadership(Cluster cluster, CurrentImage currentImage) implements Leadership {
+    /** No election yields it, so a single node's term ends when a second node joins. */
+    private static final int SINGLE_NODE_TERM = Integer.MAX_VALUE;
+
+    public ClusterLeadership(Cluster cluster) {
+        this(cluster, new CurrentImage(cluster));
+    }
+
+    @Override
+    public int self() {
+        return cluster.nodeId();
+    }
+
+    @Override
+    public boolean singleNode() {
+        return cluster.image().brokers().singleNode();
+    }
+
+    @Override
+    public List<Integer> otherBrokers() {
+        return cluster.image().brokers().active().stream()
+                .map(BrokerImage::id)
+                .filter(id -> id != self())
+                .toList();
+    }
+
+    private Optional<PartitionImage> image(MirrorPartition partition) {
+        return cluster.image().partition(new PartitionId(partition.topicId(), partition.partition()));
+    }
+
+    private int leaderOf(PartitionImage partition) {
+        return partition.ledBy(self()) ? self() : partition.leader();
+    }
+
+    private int tenureOf(PartitionImage partition) {
+        return partition.ledBy(self()) ? partition.electedEpoch() : NONE;
+    }
+
+    @Override
+    public int leader(MirrorPartition partition) {
+        return image(partition).map(this::leaderOf).orElse(NONE);
+    }
+
+    @Override
+    public int tenure(MirrorPartition partition) {
+        return image(partition).map(this::tenureOf).orElse(NONE);
+    }
+
+    @Override
+    public boolean settled(MirrorPartition partition) {
+        return image(partition)
+                .filter(image -> image.mirroring().settled(self()))
+                .isPresent();
+    }
+
+    @Override
+    public boolean released(MirrorPartition partition) {
+        return image(partition).filter(image -> !image.mirroring().readOnly()).isPresent();
+    }
+
+    private Optional<PartitionImage> shardOf(String mirror) {
+        return Optional.ofNullable(cluster.image().topics().get(OwnTopics.MIRROR_STATE))
+                .map(topic -> topic.partition(Math.floorMod(mirror.hashCode(), topic.partitions())));
+    }
+
+    @Override
+    public int coordinator(String mirror) {
+        return singleNode() ? self() : shardOf(mirror).map(this::leaderOf).orElse(NONE);
+    }
+
+    @Override
+    public int coordinatorTerm(String mirror) {
+        return singleNode()
+                ? SINGLE_NODE_TERM
+                : shardOf(mirror).map(this::tenureOf).orElse(NONE);
+    }
+
+    @Override
+    public String coordinatorRemedy(String mirror) {
+        return Leaderless.remedy(
+                shardOf(mirror).stream().toList(), cluster.image().brokers());
+    }
+
+    @Override
+    public String leaderRemedy(Collection<MirrorPartition> partitions) {
+        return Leaderless.remedy(
+                partitions.stream().flatMap(id -> image(id).stream()).toList(),
+                cluster.image().brokers());
+    }
+
+    @Override
+    public CompletionStage<?> catchUp() {
+        return currentImage.get();
+    }
+
+    @Override
+    public String quorumProblem() {
+        return cluster.quorum().problem();
+    }
+}

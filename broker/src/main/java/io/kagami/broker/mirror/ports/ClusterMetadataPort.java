@@ -1,0 +1,296 @@
+package io.kagami.broker.mirror.ports;
+
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.cluster.Placement;
+import io.kagami.broker.config.TopicConfigs;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
+import io.kagami.broker.core.cluster.ClusterRules;
+import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.replication.FullDisks;
+import io.kagami.broker.partition.CleaningGate;
+import io.kagami.broker.partition.PartitionTable;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.ports.Leadership;
+import io.kagami.mirror.ports.LocalAcls;
+import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.MirrorError;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The cluster metadata as the mirror engine sees it. Thread-safe. */
+public final class ClusterMetadataPort implements LocalCluster {
+    private final Cluster cluster;
+    private final Supplier<Map<String, String>> topicDefaults;
+    private final int replicationFactor;
+    private final Leadership leadership;
+    private final CleaningGate cleaning;
+    private final LocalAcls acls;
+    private final Supplier<FullDisks> fullDisks;
+
+    /**
+     * @param topicDefaults the topic config defaults that the broker's configuration sets
+     * @param replicationFactor of new mirror topics
+     */
+    public ClusterMetadataPort(
+            Cluster cluster,
+            PartitionTable partitions,
+            Supplier<Map<String, String>> topicDefaults,
+            int replicationFactor,
+            LocalAcls acls) {
+        this.cluster = cluster;
+        this.topicDefaults = topicDefaults;
+        this.replicationFactor = replicationFactor;
+        this.leadership = new ClusterLeadership(cluster);
+        this.cleaning = partitions.cleaning();
+        this.acls = acls;
+        this.fullDisks = partitions::fullDisks;
+    }
+
+    @Override
+    public String clusterId() {
+        return cluster.image().clusterId();
+    }
+
+    @Override
+    public String configProblem(String key, String value) {
+        return TopicConfigs.problem(Map.of(key, value)).orElse(null);
+    }
+
+    @Override
+    public String configDefault(String key) {
+        return TopicConfigs.known(key) ? TopicConfigs.value(key, Map.of(), topicDefaults.get()) : null;
+    }
+
+    @Override
+    public Optional<LocalTopic> topic(String name) {
+        return Optional.ofNullable(cluster.image().topics().get(name)).map(ClusterMetadataPort::local);
+    }
+
+    @Override
+    public Collection<LocalTopic> topicsOf(String mirror) {
+        List<LocalTopic> topics = new ArrayList<>();
+        for (TopicImage topic : cluster.image().topics().values()) {
+            if (mirror.equals(topic.mirror())) {
+                topics.add(local(topic));
+            }
+        }
+        return topics;
+    }
+
+    private static LocalTopic local(TopicImage topic) {
+        return new LocalTopic(
+                topic.name(),
+                topic.id(),
+                topic.partitions(),
+                topic.mirror(),
+                topic.desired(),
+                topic.sourceTopicId(),
+                topic.desiredIndex(),
+                topic.permits());
+    }
+
+    @Override
+    public CompletionStage<LocalTopic> createMirrorTopic(
+            String mirror,
+            String topic,
+            Uuid sourceTopicId,
+            Map<Integer, Integer> leaderEpoch,
+            Map<String, String> configs) {
+        if (OwnTopics.contains(topic)) {
+            return CompletableFuture.failedFuture(internalTopic(topic));
+        }
+        List<Integer> epochs = new ArrayList<>();
+        for (int p = 0; p < leaderEpoch.size(); p++) {
+            Integer epoch = leaderEpoch.get(p);
+            if (epoch == null) {
+                return CompletableFuture.failedFuture(new Refused(
+                        Errors.INVALID_PARTITIONS.code(), "the source returned no metadata for partition " + p));
+            }
+            epochs.add(epoch);
+        }
+        return cluster.createTopic(topic, sourceTopicId, epochs, configs, mirror, sourceTopicId, placement())
+                .thenApply(image -> require(image, topic));
+    }
+
+    /** A single node ignores {@code default.replication.factor} here, because a server file from a cluster must not keep it from mirroring. */
+    @Override
+    public int replicationFactor() {
+        return cluster.image().brokers().singleNode() ? 1 : cluster.image().defaultReplicationFactor(replicationFactor);
+    }
+
+    private Placement placement() {
+        return Placement.automatic(replicationFactor());
+    }
+
+    @Override
+    public Optional<Refused> creationProblem(String topic, int partitions) {
+        if (OwnTopics.contains(topic)) {
+            return Optional.of(internalTopic(topic));
+        }
+        ClusterImage image = cluster.image();
+        return ClusterRules.checkNewTopic(image, topic, partitions)
+                .or(() -> placement().check(image.brokers()))
+                .map(refusal -> new Refused(refusal.errorCode(), refusal.message()));
+    }
+
+    @Override
+    public Leadership leadership() {
+        return leadership;
+    }
+
+    /** The broker could not write to such a topic while it is mirrored. */
+    private static Refused internalTopic(String topic) {
+        return new Refused(
+                Errors.INVALID_TOPIC_EXCEPTION.code(),
+                "Topic '" + topic + "' is internal and is not mirrored; use groups.include to sync committed offsets.");
+    }
+
+    @Override
+    public CompletionStage<LocalTopic> adoptMirrorTopic(
+            String mirror, String topic, Uuid sourceTopicId, Set<Permit> permits) {
+        TopicImage existing = cluster.image().topics().get(topic);
+        if (existing == null) {
+            return unknown(topic);
+        }
+        if (OwnTopics.contains(topic)) {
+            return CompletableFuture.failedFuture(internalTopic(topic));
+        }
+        if (existing.mirrored() || existing.stopping()) {
+            MirrorError error = mirror.equals(existing.mirror())
+                    ? MirrorError.INVALID_CLUSTER_MIRROR_STATE
+                    : MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR;
+            return CompletableFuture.failedFuture(new Refused(
+                    error.code(),
+                    "Topic '" + topic + "' belongs to the mirror '" + existing.mirror()
+                            + "', which is still stopping it. Retry when all its partitions are STOPPED."));
+        }
+        return cluster.adoptTopic(existing.id(), mirror, sourceTopicId, permits)
+                .thenApply(image -> require(image, topic));
+    }
+
+    @Override
+    public CompletionStage<Void> learnSourceIds(String mirror, Map<String, Uuid> byTopic) {
+        List<SourceId> ids = new ArrayList<>();
+        byTopic.forEach((name, sourceTopicId) -> {
+            TopicImage existing = cluster.image().topics().get(name);
+            if (existing != null) {
+                ids.add(new SourceId(existing.id(), sourceTopicId));
+            }
+        });
+        return cluster.learnSourceIds(mirror, ids).thenApply(image -> null);
+    }
+
+    @Override
+    public CompletionStage<LocalTopic> growMirrorTopic(String mirror, String topic, int partitions, int leaderEpoch) {
+        TopicImage existing = cluster.image().topics().get(topic);
+        if (existing == null) {
+            return unknown(topic);
+        }
+        if (!mirror.equals(existing.mirror())) {
+            return CompletableFuture.failedFuture(new Refused(
+                    MirrorError.TOPIC_NOT_IN_CLUSTER_MIRROR.code(),
+                    "Topic '" + topic + "' does not belong to the mirror '" + mirror + "'."));
+        }
+        int added = partitions - existing.partitions();
+        if (added <= 0) {
+            return CompletableFuture.completedFuture(local(existing));
+        }
+        return cluster.growTopic(existing.id(), Collections.nCopies(added, leaderEpoch), true)
+                .thenApply(image -> require(image, topic));
+    }
+
+    private static <T> CompletionStage<T> unknown(String topic) {
+        return CompletableFuture.failedFuture(
+                new Refused(Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "There is no topic '" + topic + "'."));
+    }
+
+    private static LocalTopic require(ClusterImage image, String name) {
+        TopicImage topic = image.topics().get(name);
+        if (topic == null) {
+            throw new Refused(
+                    Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "Topic '" + name + "' was deleted during the operation.");
+        }
+        return local(topic);
+    }
+
+    @Override
+    public CompletionStage<Void> setDesired(
+            String mirror, Collection<String> topics, Desired desired, Set<Permit> permits) {
+        return cluster.setDesired(mirror, topics, desired, permits).thenApply(image -> null);
+    }
+
+    @Override
+    public CompletionStage<Void> alterConfigs(String topic, Map<String, String> changes) {
+        TopicImage existing = cluster.image().topics().get(topic);
+        if (existing == null) {
+            return unknown(topic);
+        }
+        return cluster.alterTopicConfigs(existing.id(), changes).thenApply(image -> null);
+    }
+
+    @Override
+    public Map<String, String> configs(String topic) {
+        TopicImage existing = cluster.image().topics().get(topic);
+        return existing == null ? Map.of() : existing.configs();
+    }
+
+    @Override
+    public void allowCleaning(String topic, Map<String, String> configs) {
+        topic(topic).ifPresent(local -> cleaning.allow(local.topicId(), TopicConfigs.logOptions(configs, Map.of())));
+    }
+
+    @Override
+    public void suspendCleaning(String topic) {
+        topic(topic).ifPresent(local -> cleaning.suspend(local.topicId()));
+    }
+
+    @Override
+    public CompletionStage<Void> passProducerId(long producerId) {
+        if (producerId < cluster.image().producerIdsPassed()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return cluster.raiseProducerIds(producerId + 1).thenApply(image -> null);
+    }
+
+    @Override
+    public CompletionStage<Void> pinSource(String mirror, String sourceClusterId) {
+        return cluster.pinSource(mirror, sourceClusterId).thenApply(image -> null);
+    }
+
+    @Override
+    public Collection<String> configNames() {
+        return TopicConfigs.names();
+    }
+
+    @Override
+    public LocalAcls acls() {
+        return acls;
+    }
+
+    @Override
+    public boolean lacksSpace(MirrorPartition partition) {
+        return fullDisks.get().blocks(cluster.image(), new PartitionId(partition.topicId(), partition.partition()));
+    }
+
+    @Override
+    public Optional<String> fullDisks() {
+        return fullDisks.get().describe();
+    }
+}

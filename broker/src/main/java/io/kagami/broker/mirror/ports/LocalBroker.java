@@ -1,0 +1,295 @@
+package io.kagami.broker.mirror.ports;
+
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.Truncation;
+import io.kagami.broker.core.replication.Truncations;
+import io.kagami.broker.mirror.shard.LogBytes;
+import io.kagami.broker.partition.Partition;
+import io.kagami.broker.partition.Partition.Mode;
+import io.kagami.broker.partition.Partitions;
+import io.kagami.log.LogView;
+import io.kagami.log.SalvageFile;
+import io.kagami.log.StartDigest;
+import io.kagami.log.StorageFault;
+import io.kagami.log.core.BatchHeader;
+import io.kagami.mirror.core.Receipt.AbortedTransaction;
+import io.kagami.mirror.core.Salvaged;
+import io.kagami.mirror.ports.LocalPartitions;
+import io.kagami.mirror.ports.MirrorPartition;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
+
+/** The local logs as the mirror engine sees them: every call is posted to the partition's loop. Thread-safe. */
+public final class LocalBroker implements LocalPartitions {
+    private static final AppendOutcome NOT_LEADER =
+            new AppendOutcome(Result.NOT_MIRRORED, new Position(-1, -1, -1, -1, -1, 0));
+
+    private static final long COMMIT_TIMEOUT_MS = 10_000;
+    /** A source that is faster than the followers would otherwise push them out of the ISR. */
+    private static final long UNREPLICATED_BYTES_MAX = 32 << 20;
+
+    private static final long BACKPRESSURE_MS = 500;
+
+    private final Cluster cluster;
+    private final MirrorChanges changes;
+    private final EpochRaises raises;
+    private final Partitions partitions;
+    private final SalvageLoop salvage;
+
+    public LocalBroker(Cluster cluster, Partitions partitions, SalvageLoop salvage, MirrorChanges changes) {
+        this.changes = changes;
+        this.cluster = cluster;
+        this.raises = new EpochRaises(cluster);
+        this.partitions = partitions;
+        this.salvage = salvage;
+    }
+
+    @Override
+    public Optional<Position> position(MirrorPartition partition) {
+        return view(
+                partition,
+                (local, view) -> local.mode() == Mode.OFFLINE || !local.settled() ? null : position(local, view));
+    }
+
+    private static Position position(Partition local, LogView view) {
+        return new Position(
+                view.startOffset(),
+                view.endOffset(),
+                local.highWatermark(),
+                view.lastEpoch(),
+                local.leaderEpoch(),
+                view.sizeInBytes());
+    }
+
+    @Override
+    public long blockedMs(MirrorPartition partition) {
+        return partitions
+                .get(partition.topicId(), partition.partition())
+                .map(Partition::blockedMs)
+                .orElse(0L);
+    }
+
+    @Override
+    public Optional<CompletionStage<Void>> pendingWrites(MirrorPartition partition) {
+        return partitions
+                .get(partition.topicId(), partition.partition())
+                .filter(Partition::hasTasks)
+                .map(local -> CompletableFuture.runAsync(() -> {}, local.loop()));
+    }
+
+    private interface Look<T> {
+        T at(Partition local, LogView view);
+    }
+
+    private <T> Optional<T> view(MirrorPartition partition, Look<T> look) {
+        Optional<Partition> local = partitions.get(partition.topicId(), partition.partition());
+        if (local.isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.ofNullable(look.at(local.get(), local.get().view()));
+        } catch (StorageFault e) {
+            return Optional.empty(); // it has no log at all; the partition itself has said why
+        }
+    }
+
+    @Override
+    public CompletionStage<AppendOutcome> appendMirrored(
+            MirrorPartition partition, long expectedEndOffset, ByteBuffer batches) {
+        // The leadership can end between the engine's look at the log and its append.
+        return partitions
+                .get(partition.topicId(), partition.partition())
+                .map(local ->
+                        local.appendMirrored(expectedEndOffset, batches).thenCompose(outcome -> pace(local, outcome)))
+                .orElseGet(() -> CompletableFuture.completedFuture(NOT_LEADER));
+    }
+
+    /** Delays the outcome, for a bounded time, while the followers are far behind. */
+    private static CompletionStage<AppendOutcome> pace(Partition local, AppendOutcome outcome) {
+        Position log = outcome.position();
+        double offsetsPerByte = (double) (log.endOffset() - log.startOffset()) / Math.max(1, log.sizeInBytes());
+        long wanted = log.endOffset() - (long) Math.ceil(UNREPLICATED_BYTES_MAX * offsetsPerByte);
+        return log.highWatermark() >= wanted
+                ? CompletableFuture.completedFuture(outcome)
+                : local.committed(local.tenure(), wanted, BACKPRESSURE_MS).handle((done, notYet) -> outcome);
+    }
+
+    @Override
+    public CompletionStage<Position> advanceStart(MirrorPartition partition, long startOffset) {
+        return on(partition, local -> local.advanceStart(startOffset));
+    }
+
+    @Override
+    public CompletionStage<Position> truncateTo(MirrorPartition partition, long endOffset) {
+        return truncate(partition, view -> Truncations.at(view, view.endIfTruncated(endOffset)));
+    }
+
+    private CompletionStage<Position> truncate(MirrorPartition partition, Function<LogView, Truncation> plan) {
+        return on(partition, local -> {
+            int tenure = local.tenure();
+            return CompletableFuture.supplyAsync(() -> plan.apply(local.view()), local.loop())
+                    .thenCompose(truncation -> local.truncateAlone(truncation)
+                            .thenCompose(alone -> alone.isPresent()
+                                    ? CompletableFuture.completedFuture(alone.get())
+                                    : changes.truncate(idOf(local), tenure, truncation)
+                                            .thenApply(done -> position(local, local.view()))));
+        });
+    }
+
+    private static PartitionId idOf(Partition local) {
+        return new PartitionId(local.topicId(), local.partition());
+    }
+
+    /** A partition that this broker no longer leads waits for itself, until the engine drops it. */
+    @Override
+    public List<Integer> replicasApart(MirrorPartition partition, boolean all) {
+        return partitions
+                .get(partition.topicId(), partition.partition())
+                .map(local -> local.followersApart(!all))
+                .orElse(List.of(cluster.nodeId()));
+    }
+
+    @Override
+    public CompletionStage<Long> endIfTruncated(MirrorPartition partition, long endOffset) {
+        return on(
+                partition,
+                local -> CompletableFuture.supplyAsync(() -> local.view().endIfTruncated(endOffset), local.loop()));
+    }
+
+    @Override
+    public CompletionStage<Optional<ByteBuffer>> lastBatch(MirrorPartition partition, long below) {
+        return on(
+                partition, local -> CompletableFuture.supplyAsync(() -> lastBatch(local.view(), below), local.loop()));
+    }
+
+    private static Optional<ByteBuffer> lastBatch(LogView view, long below) {
+        long end = view.endIfTruncated(below);
+        try {
+            return end <= view.startOffset() ? Optional.empty() : Optional.ofNullable(LogBytes.read(view, end - 1, 1));
+        } catch (IOException e) {
+            throw new StorageFault("cannot read the local batch below offset " + below + ": " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public Optional<StartDigest> startDigest(MirrorPartition partition) {
+        return view(partition, (local, view) -> view.startDigest().orElse(null));
+    }
+
+    @Override
+    public CompletionStage<Position> restartAt(MirrorPartition partition, long offset) {
+        return truncate(partition, view -> Truncation.restartAt(offset));
+    }
+
+    @Override
+    public CompletionStage<Position> raiseLeaderEpoch(MirrorPartition partition, int epoch) {
+        // the metadata log first; the partition's own field follows before the stage completes
+        return on(partition, local -> raises.raise(partition.topicId(), partition.partition(), epoch)
+                .thenCompose(raised -> local.leaderEpoch(epoch)));
+    }
+
+    @Override
+    public void sourceEnd(MirrorPartition partition, long end) {
+        partitions.get(partition.topicId(), partition.partition()).ifPresent(local -> local.sourceEnd(end));
+    }
+
+    @Override
+    public Optional<EpochEnd> endOfEpoch(MirrorPartition partition, int epoch) {
+        return view(partition, (local, view) -> view.endOfEpoch(epoch).orElse(null))
+                .map(end -> new EpochEnd(end.epoch(), end.endOffset()));
+    }
+
+    @Override
+    public long openTransaction(MirrorPartition partition) {
+        return view(
+                        partition,
+                        (local, view) -> view.lastStableOffset() < view.endOffset() ? view.lastStableOffset() : -1L)
+                .orElse(-1L);
+    }
+
+    @Override
+    public CompletionStage<Position> closeMirror(MirrorPartition partition, boolean writable) {
+        return on(
+                partition,
+                local -> writable
+                        ? changes.release(idOf(local), local.tenure()).thenApply(done -> position(local, local.view()))
+                        : local.closeMirror());
+    }
+
+    /** Completes when the high watermark has reached the current log end. */
+    private static CompletionStage<Position> replicated(Partition local) {
+        return local.committed(local.tenure(), local.view().endOffset(), COMMIT_TIMEOUT_MS)
+                .thenApply(done -> position(local, local.view()));
+    }
+
+    @Override
+    public CompletionStage<Position> force(MirrorPartition partition) {
+        return on(partition, local -> local.force().thenCompose(forced -> replicated(local)));
+    }
+
+    @Override
+    public CompletionStage<List<AbortedTransaction>> abortOpen(MirrorPartition partition, int leaderEpoch) {
+        return on(partition, local -> local.abortOpen(leaderEpoch));
+    }
+
+    @Override
+    public CompletionStage<Reset> resetProducers(MirrorPartition partition, int leaderEpoch) {
+        return on(partition, local -> local.resetProducers(leaderEpoch)
+                .thenCompose(reset -> replicated(local).thenApply(log -> new Reset(log, reset.maxProducerId()))));
+    }
+
+    @Override
+    public CompletionStage<Optional<Salvaged>> salvage(MirrorPartition partition, long from, long to) {
+        return on(partition, local -> salvage.copy(local, from, to).thenApply(copied -> copied.map(this::salvaged)));
+    }
+
+    @Override
+    public CompletionStage<Salvaged> keep(MirrorPartition partition, long from, long to, ByteBuffer batch) {
+        return on(partition, local -> salvage.keep(local, from, to, batch).thenApply(this::salvaged));
+    }
+
+    private Salvaged salvaged(SalvageFile file) {
+        return new Salvaged(cluster.nodeId(), file.path().toString(), file.sha256(), file.bytes());
+    }
+
+    @Override
+    public CompletionStage<StopMarks> stopMarks(MirrorPartition partition, long mirroredEnd) {
+        return on(
+                partition,
+                local -> CompletableFuture.supplyAsync(
+                        () -> StopMarksReader.read(local.view(), mirroredEnd), local.loop()));
+    }
+
+    @Override
+    public CompletionStage<Optional<Times>> times(MirrorPartition partition, long from) {
+        return on(partition, local -> CompletableFuture.supplyAsync(() -> times(local.view(), from), local.loop()));
+    }
+
+    private static Optional<Times> times(LogView view, long from) {
+        try {
+            ByteBuffer first = LogBytes.read(view, Math.max(from, view.startOffset()), 1);
+            ByteBuffer last = first == null ? null : LogBytes.read(view, view.endOffset() - 1, 1);
+            return last == null
+                    ? Optional.empty()
+                    : Optional.of(new Times(BatchHeader.maxTimestamp(first, 0), BatchHeader.maxTimestamp(last, 0)));
+        } catch (IOException e) {
+            throw new StorageFault("cannot read the timestamps of the local records: " + e.getMessage(), e);
+        }
+    }
+
+    private <T> CompletionStage<T> on(MirrorPartition partition, Function<Partition, CompletionStage<T>> work) {
+        Optional<Partition> local = partitions.get(partition.topicId(), partition.partition());
+        if (local.isEmpty()) {
+            return CompletableFuture.failedFuture(
+                    new NotLeaderOrFollowerException("This broker does not lead " + partition + "."));
+        }
+        return work.apply(local.get());
+    }
+}

@@ -1,0 +1,74 @@
+package io.kagami.broker.mirror.ports;
+
+import io.kagami.broker.audit.AuditLog;
+import io.kagami.broker.audit.SecurityWriter;
+import io.kagami.broker.core.cluster.AclTable;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.ClusterRecord.AclsChanged;
+import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.security.Authorizer;
+import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.core.acl.AclPlan;
+import io.kagami.mirror.core.acl.DestinationAcls;
+import io.kagami.mirror.ports.LocalAcls;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclOwners;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** Gives the mirror engine access to the ACLs in the metadata log. */
+public record MirrorAclsPort(SecurityWriter security, Optional<Authorizer> authorizer) implements LocalAcls {
+    @Override
+    public boolean hasAuthorizer() {
+        return authorizer.isPresent();
+    }
+
+    @Override
+    public DestinationAcls snapshot() {
+        return snapshot(security.image(), authorizer.orElseThrow());
+    }
+
+    static DestinationAcls snapshot(ClusterImage image, Authorizer rules) {
+        NavigableMap<String, DestinationAcls.Topic> topics = new TreeMap<>();
+        image.topics().values().stream()
+                .filter(topic -> topic.mirror() != null || !OwnTopics.contains(topic.name()))
+                .forEach(
+                        topic -> topics.put(topic.name(), new DestinationAcls.Topic(topic.mirror(), topic.mirrored())));
+        return new DestinationAcls(
+                rules.superUsers(),
+                rules.allowIfNoAcl(),
+                image.security().acls().owners(),
+                topics,
+                image.mirrors().values().stream()
+                        .filter(mirror -> mirror.sourceClusterId() != null)
+                        .collect(Collectors.toMap(MirrorSpec::name, MirrorSpec::sourceClusterId)));
+    }
+
+    @Override
+    public Predicate<Acl> existing() {
+        AclTable acls = security.state().acls();
+        return acl -> !acls.owners(acl).isEmpty();
+    }
+
+    @Override
+    public boolean isLocked(String topic) {
+        return security.state().acls().owners(AclOwners.lockOf(topic)).contains(AclOwners.LOCK);
+    }
+
+    @Override
+    public CompletionStage<Void> alter(String mirror, AclPlan.Change change) {
+        return security.alterAcls(
+                AuditLog.Actor.local("Mirror:" + mirror),
+                new AclsChanged(change.owner(), change.added(), change.removed()));
+    }
+
+    @Override
+    public boolean hasCredential(String user, String mechanism) {
+        return security.state().credentials().getOrDefault(user, Map.of()).containsKey(mechanism);
+    }
+}

@@ -1,0 +1,88 @@
+package io.kagami.broker.mirror.ports;
+
+import io.kagami.broker.mirror.shard.LogBytes;
+import io.kagami.log.AbortedTxn;
+import io.kagami.log.LogView;
+import io.kagami.log.StorageFault;
+import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.ControlRecord;
+import io.kagami.mirror.core.Receipt.AbortedTransaction;
+import io.kagami.mirror.ports.LocalPartitions.StopMarks;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Reads in a log what a stop wrote behind the mirrored records: the markers, up to the reset. */
+final class StopMarksReader {
+    private static final int READ_BYTES = 64 * 1024;
+
+    private final LogView view;
+    private final List<AbortedTransaction> aborted = new ArrayList<>();
+    private final Map<Long, Long> firstOffsets = new HashMap<>();
+    private long endOffset = -1;
+
+    private StopMarksReader(LogView view) {
+        this.view = view;
+    }
+
+    /** @throws StorageFault when the disk fails */
+    static StopMarks read(LogView view, long mirroredEnd) {
+        StopMarksReader reader = new StopMarksReader(view);
+        try {
+            long timestampMs = reader.timestampBelow(mirroredEnd);
+            reader.walk(mirroredEnd);
+            return new StopMarks(timestampMs, reader.aborted, reader.endOffset);
+        } catch (IOException e) {
+            throw new StorageFault("cannot read the end of the mirrored records: " + e.getMessage(), e);
+        }
+    }
+
+    private long timestampBelow(long end) throws IOException {
+        if (end <= view.startOffset() || end > view.endOffset()) {
+            return -1;
+        }
+        ByteBuffer last = LogBytes.read(view, end - 1, 1);
+        return last == null ? -1 : BatchHeader.maxTimestamp(last, 0);
+    }
+
+    private void walk(long from) throws IOException {
+        if (from < view.startOffset() || from >= view.endOffset()) {
+            return;
+        }
+        for (AbortedTxn each : view.abortedIn(from, view.endOffset())) {
+            if (each.lastOffset() >= from) {
+                firstOffsets.putIfAbsent(each.producerId(), each.firstOffset());
+            }
+        }
+        for (long at = from; at < view.endOffset(); ) {
+            ByteBuffer batches = LogBytes.read(view, at, READ_BYTES);
+            if (batches == null) {
+                return;
+            }
+            for (int p = 0; p < batches.limit(); p += BatchHeader.sizeInBytes(batches, p)) {
+                if (!mark(batches, p)) {
+                    return;
+                }
+                at = BatchHeader.lastOffset(batches, p) + 1;
+            }
+        }
+    }
+
+    /** Whether more may follow. */
+    private boolean mark(ByteBuffer batches, int at) {
+        ControlRecord control = ControlRecord.of(batches, at);
+        if (control.type() == ControlRecord.ABORT) {
+            long producerId = BatchHeader.producerId(batches, at);
+            long first = firstOffsets.getOrDefault(producerId, -1L);
+            aborted.add(new AbortedTransaction(producerId, BatchHeader.producerEpoch(batches, at), first));
+            return true;
+        }
+        if (control.type() == ControlRecord.MIRROR_PID_RESET) {
+            endOffset = BatchHeader.lastOffset(batches, at) + 1;
+        }
+        return false;
+    }
+}

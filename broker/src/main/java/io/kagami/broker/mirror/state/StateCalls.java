@@ -1,0 +1,65 @@
+package io.kagami.broker.mirror.state;
+
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.mirror.StoreKey;
+import io.kagami.broker.core.mirror.StoredState;
+import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.PartitionState;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * What brokers ask of the leader of a partition of {@code __mirror_state}.
+ *
+ * <p>A write is fenced by the metadata: it is refused unless its sender has the role in the shard leader's image. A read waits until that image
+ * is as new as the reader's, and for all earlier writes. Once a new partition leader or coordinator has read, its predecessor can thus change
+ * nothing.
+ */
+public interface StateCalls {
+    /** @param tenure the elected epoch in which the node leads the partition; {@link #ANY_TENURE} leaves only the stored leader epoch as a fence */
+    record Writer(PartitionId partition, int node, int tenure) {
+        static final int ANY_TENURE = -1;
+    }
+
+    /**
+     * All that is stored about one partition, but for group offsets.
+     *
+     * @param version grows with every write to the shard
+     * @param state null if there is none for the topic's current mirror
+     * @param positions by source cluster id
+     * @param completeness null if there is none
+     */
+    record Rows(
+            long version,
+            long incarnation,
+            String mirror,
+            StoredState state,
+            Map<String, LastPosition> positions,
+            Cuts cuts,
+            Long completeness) {
+        static final Rows NONE = new Rows(-1, -1, null, null, Map.of(), Cuts.NONE, null);
+    }
+
+    /** @param error NONE, FENCED_LEADER_EPOCH or FENCED_STATE_EPOCH by the stored epochs */
+    record Proposed(short error, String message, PartitionState accepted, Rows rows) {}
+
+    CompletionStage<Rows> read(PartitionId partition);
+
+    CompletionStage<Proposed> propose(
+            Writer writer, String mirror, PartitionState next, int leaderEpoch, int expectedStateEpoch);
+
+    CompletionStage<Rows> putPosition(Writer writer, String sourceClusterId, LastPosition position);
+
+    CompletionStage<Rows> lowerPositions(Writer writer, long endOffset);
+
+    CompletionStage<Rows> putCompleteness(Writer writer, StoreKey.OfSynced key, long value);
+
+    /** Repeats the group ID in every key. It remains for nodes of a release without {@link #readOffsetsByGroup}. */
+    CompletionStage<Map<StoreKey.OfSynced, Long>> readOffsets(int shard, String mirror);
+
+    /** Sends each group ID once; the inner keys have no group. */
+    CompletionStage<Map<String, Map<StoreKey.OfSynced, Long>>> readOffsetsByGroup(int shard, String mirror);
+
+    CompletionStage<Void> putOffsets(int shard, int coordinator, String mirror, Map<StoreKey.OfSynced, Long> offsets);
+}

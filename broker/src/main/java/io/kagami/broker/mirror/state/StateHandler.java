@@ -1,0 +1,257 @@
+package io.kagami.broker.mirror.state;
+
+import io.kagami.broker.api.Handler;
+import io.kagami.broker.api.mirrors.MirrorHandler;
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.mirror.StoredState;
+import io.kagami.broker.mirror.state.StateCalls.Rows;
+import io.kagami.mirror.core.EpochFence;
+import io.kagami.mirror.core.PartitionState;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalPartitions;
+import io.kagami.mirror.ports.MirrorJournal.Fenced;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
+import io.kagami.protocol.MirrorMessages.LeaderEpochBump;
+import io.kagami.protocol.MirrorMessages.PartitionEpoch;
+import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
+import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
+import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsResponse;
+import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
+import io.kagami.protocol.MirrorMessages.ReadMirrorStatesResponse;
+import io.kagami.protocol.MirrorMessages.StoredMirrorState;
+import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.PrivateMessage;
+import io.kagami.protocol.PrivateMessages;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * What brokers ask of the one that keeps a mirror's states, each version 0: ReadMirrorStates, WriteMirrorStates, ReadMirrorOffsets, BumpLeaderEpochs. A
+ * write is fenced by leader epoch and state epoch; whoever is fenced reads again and decides anew.
+ */
+public final class StateHandler {
+    private final Cluster cluster;
+    private final StateStore states;
+    private final LocalPartitions local;
+
+    public StateHandler(Cluster cluster, StateStore states, LocalPartitions local) {
+        this.cluster = cluster;
+        this.states = states;
+        this.local = local;
+    }
+
+    public Map<Short, Handler> handlers() {
+        return Map.of(
+                PrivateApi.READ_MIRROR_STATES.key(),
+                handler(PrivateApi.READ_MIRROR_STATES, body -> read((ReadMirrorStatesRequest) body)),
+                PrivateApi.WRITE_MIRROR_STATES.key(),
+                handler(PrivateApi.WRITE_MIRROR_STATES, body -> write((WriteMirrorStatesRequest) body)),
+                PrivateApi.READ_MIRROR_OFFSETS.key(),
+                handler(PrivateApi.READ_MIRROR_OFFSETS, body -> offsets((ReadMirrorOffsetsRequest) body)),
+                PrivateApi.BUMP_LEADER_EPOCHS.key(),
+                handler(PrivateApi.BUMP_LEADER_EPOCHS, body -> bump((BumpLeaderEpochsRequest) body)));
+    }
+
+    private static Handler handler(PrivateApi api, Function<Body, CompletionStage<? extends Body>> answer) {
+        return (request, session) -> answer.apply(((PrivateMessage) request.body()).body())
+                .thenApply(body -> PrivateMessages.response(api, body));
+    }
+
+    private static <T> CompletionStage<T> done(T answer) {
+        return CompletableFuture.completedFuture(answer);
+    }
+
+    /** Null, or why nothing can be said of the mirror now. */
+    private Refused refusal(String mirror) {
+        if (!states.isLoaded()) {
+            return new Refused(Errors.COORDINATOR_LOAD_IN_PROGRESS.code(), "Mirror state is still loading: try again.");
+        }
+        return cluster.image().mirrors().containsKey(mirror)
+                ? null
+                : new Refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror '" + mirror + "'.");
+    }
+
+    private CompletionStage<ReadMirrorStatesResponse> read(ReadMirrorStatesRequest asked) {
+        Refused refusal = refusal(asked.mirror());
+        if (refusal != null) {
+            return done(new ReadMirrorStatesResponse(refusal.errorCode(), refusal.getMessage(), List.of()));
+        }
+        Stream<TopicImage> topics = cluster.image().topics().values().stream()
+                .filter(topic -> asked.mirror().equals(topic.mirror()))
+                .filter(topic -> asked.topicIds().isEmpty() || asked.topicIds().contains(topic.id()));
+        return readAll(topics, (id, rows) -> Optional.ofNullable(rows.state())
+                        .map(stored -> told(id.topicId(), id.partition(), stored)))
+                .handle((found, failure) -> failure == null
+                        ? new ReadMirrorStatesResponse((short) 0, null, found)
+                        : new ReadMirrorStatesResponse(
+                                Errors.COORDINATOR_NOT_AVAILABLE.code(),
+                                Causes.of(failure).getMessage(),
+                                List.of()));
+    }
+
+    private <T> CompletionStage<List<T>> readAll(
+            Stream<TopicImage> topics, BiFunction<PartitionId, Rows, Optional<T>> pick) {
+        List<CompletableFuture<Optional<T>>> reads = topics.flatMap(topic ->
+                        IntStream.range(0, topic.partitions()).mapToObj(number -> new PartitionId(topic.id(), number)))
+                .map(id -> states.read(id).thenApply(rows -> pick.apply(id, rows)))
+                .toList();
+        return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new))
+                .thenApply(all ->
+                        reads.stream().flatMap(read -> read.join().stream()).toList());
+    }
+
+    private static StoredMirrorState told(Uuid topicId, int partition, StoredState stored) {
+        PartitionState state = stored.state();
+        return new StoredMirrorState(
+                topicId,
+                partition,
+                stored.leaderEpoch(),
+                state.stateEpoch(),
+                state.phase().value(),
+                state.previous() == null ? -1 : state.previous().value(),
+                state.retryAttempt(),
+                state.errorMessage());
+    }
+
+    private CompletionStage<PartitionEpochsResponse> write(WriteMirrorStatesRequest asked) {
+        Refused refusal = refusal(asked.mirror());
+        if (refusal != null) {
+            return done(new PartitionEpochsResponse(refusal.errorCode(), refusal.getMessage(), List.of()));
+        }
+        return all(
+                asked.states(),
+                state -> result(state.topicId(), state.partition(), () -> {
+                    if (state.leaderEpoch() < 0) {
+                        throw new IllegalArgumentException(
+                                "a state update requires a valid leader epoch, not " + state.leaderEpoch());
+                    }
+                    PartitionState next = new PartitionState(
+                            phase(state.state()),
+                            state.stateEpoch(),
+                            state.previousState() < 0 ? null : phase(state.previousState()),
+                            state.retryAttempt(),
+                            state.errorMessage());
+                    return states.propose(
+                                    new MirrorPartition(
+                                            asked.mirror(), name(state.topicId()), state.topicId(), state.partition()),
+                                    next,
+                                    state.stateEpoch(),
+                                    state.leaderEpoch())
+                            .thenApply(PartitionState::stateEpoch);
+                }));
+    }
+
+    private static Phase phase(int value) {
+        return Phase.of((byte) Math.max(-1, Math.min(value, Byte.MAX_VALUE)));
+    }
+
+    private String name(Uuid topicId) {
+        return cluster.image().topic(topicId).map(TopicImage::name).orElse("");
+    }
+
+    private CompletionStage<ReadMirrorOffsetsResponse> offsets(ReadMirrorOffsetsRequest asked) {
+        if (!states.isLoaded()) {
+            return done(new ReadMirrorOffsetsResponse(
+                    Errors.COORDINATOR_LOAD_IN_PROGRESS.code(),
+                    "The last mirrored offsets are still loading.",
+                    List.of()));
+        }
+        return readAll(
+                        asked.topicIds().stream().flatMap(id -> cluster.image().topic(id).stream()),
+                        (id, rows) -> Optional.ofNullable(asked.sourceClusterId())
+                                .map(rows.positions()::get)
+                                .map(at -> MirrorHandler.position(id.topicId(), id.partition(), at)))
+                .handle((found, failure) -> failure == null
+                        ? new ReadMirrorOffsetsResponse((short) 0, null, found)
+                        : new ReadMirrorOffsetsResponse(
+                                Errors.COORDINATOR_NOT_AVAILABLE.code(),
+                                Causes.of(failure).getMessage(),
+                                List.of()));
+    }
+
+    private CompletionStage<PartitionEpochsResponse> bump(BumpLeaderEpochsRequest asked) {
+        return all(asked.partitions(), each -> result(each.topicId(), each.partition(), () -> bump(each)));
+    }
+
+    private CompletionStage<Integer> bump(LeaderEpochBump each) {
+        int most = EpochFence.EPOCH_MAX + EpochFence.HEADROOM;
+        if (each.leaderEpoch() < 0 || each.leaderEpoch() > most) {
+            throw new Refused(
+                    Errors.INVALID_REQUEST.code(),
+                    "The leader epoch must be between 0 and " + most + ", not " + each.leaderEpoch() + ".");
+        }
+        if (cluster.image()
+                .partition(new PartitionId(each.topicId(), each.partition()))
+                .isEmpty()) {
+            throw new Refused(Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "The partition does not exist.");
+        }
+        return local.raiseLeaderEpoch(
+                        new MirrorPartition("", name(each.topicId()), each.topicId(), each.partition()),
+                        each.leaderEpoch())
+                .thenApply(LocalPartitions.Position::leaderEpoch);
+    }
+
+    private interface Change {
+        /** @throws RuntimeException as the stage may fail */
+        CompletionStage<Integer> begin();
+    }
+
+    private static <T> CompletionStage<PartitionEpochsResponse> all(
+            List<T> asked, Function<T, CompletableFuture<PartitionEpoch>> change) {
+        List<CompletableFuture<PartitionEpoch>> changes =
+                asked.stream().map(change).toList();
+        return CompletableFuture.allOf(changes.toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> new PartitionEpochsResponse(
+                        (short) 0,
+                        null,
+                        changes.stream().map(CompletableFuture::join).toList()));
+    }
+
+    private static CompletableFuture<PartitionEpoch> result(Uuid topicId, int partition, Change change) {
+        CompletionStage<Integer> epoch;
+        try {
+            epoch = change.begin();
+        } catch (RuntimeException refused) {
+            epoch = CompletableFuture.failedFuture(refused);
+        }
+        return epoch.handle((now, failure) -> failure == null
+                        ? new PartitionEpoch(topicId, partition, (short) 0, null, now)
+                        : failed(topicId, partition, failure))
+                .toCompletableFuture();
+    }
+
+    private static PartitionEpoch failed(Uuid topicId, int partition, Throwable failure) {
+        Throwable why = Causes.of(failure);
+        short code = Errors.UNKNOWN_SERVER_ERROR.code();
+        if (why instanceof Fenced fenced) {
+            code = fenced.errorCode();
+        } else if (why instanceof Refused refused) {
+            code = refused.errorCode();
+        } else if (why instanceof ApiException) {
+            code = Errors.forException(why).code();
+        } else if (why instanceof IllegalArgumentException) {
+            code = Errors.INVALID_REQUEST.code();
+        } else if (why instanceof IllegalStateException) {
+            code = Errors.UNKNOWN_TOPIC_OR_PARTITION.code();
+        }
+        return new PartitionEpoch(topicId, partition, code, why.getMessage(), -1);
+    }
+}

@@ -1,0 +1,401 @@
+package io.kagami.broker.mirror.state;
+
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.CurrentImage;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.Mirroring;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.TopicChange;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.group.OffsetRetention;
+import io.kagami.broker.core.mirror.StoreKey;
+import io.kagami.broker.core.mirror.StoredKeys;
+import io.kagami.broker.mirror.shard.InternalTopic;
+import io.kagami.broker.mirror.shard.ShardContext;
+import io.kagami.broker.mirror.shard.ShardRouter;
+import io.kagami.broker.mirror.state.StateCalls.Rows;
+import io.kagami.broker.mirror.state.StateCalls.Writer;
+import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.PartitionState;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.MirrorJournal;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorError;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * {@code __mirror_state} as this broker's mirrors use it. Writes go to the leader of their shard. Reads come from a copy of what belongs to the
+ * partitions that this broker leads and the mirrors that it coordinates, which nobody else writes. Thread-safe; nothing blocks.
+ */
+public final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
+    /** The copy of one partition's records, and the tenure in which they were read. */
+    private record Claim(int tenure, Rows rows) {}
+
+    private final Cluster cluster;
+    private final InternalTopic topic;
+    private final StateShards local;
+    private final ShardRouter<StateCalls> router;
+    private final CurrentImage currentImage;
+    private final CompletableFuture<Void> loaded = new CompletableFuture<>();
+    private final Map<PartitionId, Claim> claims = new ConcurrentHashMap<>();
+    /** By mirror. */
+    private final Map<String, Map<StoreKey.OfSynced, Long>> offsets = new ConcurrentHashMap<>();
+
+    public StateStore(ShardContext node, InternalTopic topic) {
+        this.cluster = node.cluster();
+        this.topic = topic;
+        this.local = new StateShards(node, topic);
+        this.router = new ShardRouter<>(cluster, node.calls(), topic.name(), StateCalls.class, local);
+        this.currentImage = new CurrentImage(cluster);
+    }
+
+    /** Loads the shards that this broker leads at startup. A member of a larger cluster starts fenced and leads none. */
+    public void start() {
+        cluster.listen(this::onImage);
+        local.loaded().thenRun(() -> loaded.complete(null));
+    }
+
+    private void onImage(ClusterImage before, ClusterImage after) {
+        local.onImage(before, after);
+        for (TopicChange change : TopicChange.between(before, after)) {
+            if (change.before() != null) {
+                dropLostClaims(change.before());
+            }
+        }
+        offsets.keySet().retainAll(after.mirrors().keySet());
+        if (StoredKeys.anyEnded(before, after)) {
+            offsets.values().forEach(copy -> copy.keySet().removeIf(key -> !StoredKeys.isCurrent(after, key)));
+        }
+    }
+
+    private void dropLostClaims(TopicImage topic) {
+        for (int partition = 0; partition < topic.partitions(); partition++) {
+            dropUnlessLed(new PartitionId(topic.id(), partition));
+        }
+    }
+
+    /** Also drops the claim of an earlier tenure, because one change can hide a loss of the leadership. */
+    private void dropUnlessLed(PartitionId id) {
+        claims.computeIfPresent(
+                id,
+                (key, claim) -> cluster.image()
+                                .partition(id)
+                                .filter(led -> led.ledBy(cluster.nodeId()) && led.electedEpoch() == claim.tenure())
+                                .isPresent()
+                        ? claim
+                        : null);
+    }
+
+    @Override
+    public CompletionStage<Void> loaded() {
+        return loaded;
+    }
+
+    /** False while this broker reads its shards at startup. */
+    boolean isLoaded() {
+        return loaded.isDone();
+    }
+
+    private static PartitionId idOf(MirrorPartition partition) {
+        return new PartitionId(partition.topicId(), partition.partition());
+    }
+
+    /** From the shard's leader. */
+    public CompletableFuture<Rows> read(PartitionId id) {
+        return topic.partitions() == 0
+                ? CompletableFuture.completedFuture(Rows.NONE)
+                : router.call(local.shardOf(id), shard -> shard.read(id));
+    }
+
+    @Override
+    public CompletionStage<Void> load(MirrorPartition partition) {
+        PartitionId id = idOf(partition);
+        PartitionImage led = cluster.image()
+                .partition(id)
+                .filter(image -> image.ledBy(cluster.nodeId()))
+                .orElse(null);
+        if (led == null) {
+            return refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "this node does not lead " + partition);
+        }
+        return read(id).thenAccept(rows -> {
+            claims.merge(
+                    id,
+                    new Claim(led.electedEpoch(), rows),
+                    (known, fresh) -> new Claim(Math.max(known.tenure(), fresh.tenure()), newer(known.rows(), rows)));
+            // The leadership may have ended during the read.
+            dropUnlessLed(id);
+        });
+    }
+
+    private static Rows newer(Rows known, Rows fresh) {
+        return fresh.version() >= known.version() ? fresh : known;
+    }
+
+    /** Empty of content unless the partition is loaded. */
+    private Rows rows(Uuid topicId, int partition) {
+        Claim claim = claims.get(new PartitionId(topicId, partition));
+        boolean current = claim != null
+                && cluster.image()
+                        .topic(topicId)
+                        .filter(image -> image.incarnation() == claim.rows().incarnation())
+                        .isPresent();
+        return current ? claim.rows() : Rows.NONE;
+    }
+
+    @Override
+    public Optional<PartitionState> state(MirrorPartition partition) {
+        Rows rows = rows(partition.topicId(), partition.partition());
+        return rows.state() != null && partition.mirror().equals(rows.mirror())
+                ? Optional.of(rows.state().state())
+                : Optional.empty();
+    }
+
+    /** Null unless the partition is loaded here and has a state. */
+    public Phase phase(TopicImage image, int partition) {
+        return image.mirror() == null
+                ? null
+                : state(new MirrorPartition(image.mirror(), image.name(), image.id(), partition))
+                        .map(PartitionState::phase)
+                        .orElse(null);
+    }
+
+    @Override
+    public Optional<LastPosition> lastPosition(String sourceClusterId, Uuid topicId, int partition) {
+        return position(rows(topicId, partition), sourceClusterId);
+    }
+
+    /** The cluster id is null for a source that has none. */
+    private static Optional<LastPosition> position(Rows rows, String sourceClusterId) {
+        return Optional.ofNullable(sourceClusterId).map(rows.positions()::get);
+    }
+
+    @Override
+    public Cuts cuts(Uuid topicId, int partition) {
+        return rows(topicId, partition).cuts();
+    }
+
+    /** A node that was paused could otherwise respond with the records that it had as a shard's former leader. */
+    @Override
+    public CompletionStage<KnownCommon.Memory> readMemory(String clusterId, Uuid topicId, int partition) {
+        return loaded.thenCompose(done -> currentImage.get())
+                .thenCompose(image -> read(new PartitionId(topicId, partition)))
+                .thenApply(rows -> new KnownCommon.Memory(position(rows, clusterId), rows.cuts()));
+    }
+
+    private <T> CompletionStage<T> write(
+            Writer writer, Function<StateCalls, CompletionStage<T>> change, Function<T, Rows> rowsOf) {
+        PartitionId id = writer.partition();
+        return topic.ensure()
+                .thenCompose(exists -> router.call(local.shardOf(id), change))
+                .thenApply(result -> {
+                    claims.computeIfPresent(
+                            id, (key, claim) -> new Claim(claim.tenure(), newer(claim.rows(), rowsOf.apply(result))));
+                    return result;
+                });
+    }
+
+    private CompletionStage<Rows> write(
+            Uuid topicId, int partition, BiFunction<StateCalls, Writer, CompletionStage<Rows>> change) {
+        return asLeader(
+                new PartitionId(topicId, partition),
+                writer -> write(writer, shard -> change.apply(shard, writer), Function.identity()));
+    }
+
+    private <T> CompletionStage<T> asLeader(PartitionId id, Function<Writer, CompletionStage<T>> work) {
+        Claim claim = claims.get(id);
+        return claim == null
+                ? refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "this node no longer leads the partition")
+                : work.apply(new Writer(id, cluster.nodeId(), claim.tenure()));
+    }
+
+    @Override
+    public CompletionStage<PartitionState> propose(
+            MirrorPartition partition, PartitionState next, int expectedStateEpoch) {
+        int leaderEpoch = cluster.image()
+                .partition(idOf(partition))
+                .map(PartitionImage::leaderEpoch)
+                .orElse(-1);
+        return asLeader(idOf(partition), writer -> propose(writer, partition, next, expectedStateEpoch, leaderEpoch));
+    }
+
+    /** For WriteMirrorStates, whose sender names its leader epoch. */
+    CompletionStage<PartitionState> propose(
+            MirrorPartition partition, PartitionState next, int expectedStateEpoch, int leaderEpoch) {
+        return propose(
+                new Writer(idOf(partition), cluster.nodeId(), Writer.ANY_TENURE),
+                partition,
+                next,
+                expectedStateEpoch,
+                leaderEpoch);
+    }
+
+    private CompletionStage<PartitionState> propose(
+            Writer writer, MirrorPartition partition, PartitionState next, int expectedStateEpoch, int leaderEpoch) {
+        TopicImage image = cluster.image().topic(partition.topicId()).orElse(null);
+        if (image == null || partition.partition() < 0 || partition.partition() >= image.partitions()) {
+            return refused(Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "There is no partition " + partition + ".");
+        }
+        if (!partition.mirror().equals(image.mirror())) {
+            return refused(
+                    MirrorError.TOPIC_NOT_IN_CLUSTER_MIRROR.code(),
+                    "Topic '" + image.name() + "' does not belong to the mirror '" + partition.mirror() + "'.");
+        }
+        return write(
+                        writer,
+                        shard -> shard.propose(writer, partition.mirror(), next, leaderEpoch, expectedStateEpoch),
+                        StateCalls.Proposed::rows)
+                .thenApply(proposed -> {
+                    if (proposed.error() != 0) {
+                        throw new Fenced(proposed.error(), proposed.message());
+                    }
+                    return proposed.accepted();
+                });
+    }
+
+    private static <T> CompletionStage<T> refused(short error, String message) {
+        return CompletableFuture.failedFuture(new Refused(error, message));
+    }
+
+    @Override
+    public CompletionStage<LastPosition> putLastPosition(
+            String sourceClusterId, Uuid topicId, int partition, LastPosition position) {
+        return write(topicId, partition, (shard, writer) -> shard.putPosition(writer, sourceClusterId, position))
+                .thenApply(rows -> position(rows, sourceClusterId)
+                        .orElseThrow(() -> new Refused(
+                                Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "The partition no longer exists.")));
+    }
+
+    @Override
+    public CompletionStage<Void> lowerPositions(Uuid topicId, int partition, long endOffset) {
+        return write(topicId, partition, (shard, writer) -> shard.lowerPositions(writer, endOffset))
+                .thenApply(rows -> null);
+    }
+
+    @Override
+    public CompletionStage<Void> load(String mirror) {
+        Map<StoreKey.OfSynced, Long> copy = new ConcurrentHashMap<>();
+        return CompletableFuture.allOf(IntStream.range(0, topic.partitions())
+                        .mapToObj(number -> loadOffsets(number, mirror, copy))
+                        .toArray(CompletableFuture<?>[]::new))
+                .thenRun(() -> {
+                    copy.keySet().removeIf(key -> !StoredKeys.isCurrent(cluster.image(), key));
+                    offsets.put(mirror, copy);
+                });
+    }
+
+    private CompletableFuture<Void> loadOffsets(int number, String mirror, Map<StoreKey.OfSynced, Long> into) {
+        return router.call(number, shard -> shard.readOffsetsByGroup(number, mirror))
+                .thenAccept(groups -> groups.forEach(
+                        (group, rows) -> rows.forEach((key, offset) -> into.put(key.withGroup(group), offset))))
+                .exceptionallyCompose(failure -> Causes.of(failure) instanceof Refused refused
+                                && refused.errorCode() == Errors.UNSUPPORTED_VERSION.code()
+                        ? router.call(number, shard -> shard.readOffsets(number, mirror))
+                                .thenAccept(into::putAll)
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    /** Empty when the topic is gone. */
+    private Optional<StoreKey.OfSynced> storeKey(String mirror, Key key) {
+        return cluster.image()
+                .topic(key.topicId())
+                .map(image -> new StoreKey.OfSynced(
+                        mirror, key.group(), key.topicId(), image.incarnation(), key.partition()));
+    }
+
+    @Override
+    public OptionalLong last(String mirror, Key key) {
+        Long value;
+        if (key.group() == null) {
+            Rows rows = rows(key.topicId(), key.partition());
+            value = mirror.equals(rows.mirror()) ? rows.completeness() : null;
+        } else {
+            value = storeKey(mirror, key)
+                    .map(offsets.getOrDefault(mirror, Map.of())::get)
+                    .orElse(null);
+        }
+        return value == null ? OptionalLong.empty() : OptionalLong.of(value);
+    }
+
+    @Override
+    public List<Key> groupKeys(String mirror) {
+        return offsets.getOrDefault(mirror, Map.of()).keySet().stream()
+                .map(key -> new Key(key.group(), key.topicId(), key.partition()))
+                .toList();
+    }
+
+    @Override
+    public CompletionStage<Void> put(String mirror, Map<Key, Long> values) {
+        return topic.ensure().thenCompose(exists -> {
+            List<CompletableFuture<?>> writes = new ArrayList<>();
+            Map<Integer, Map<StoreKey.OfSynced, Long>> byShard = new HashMap<>();
+            values.forEach((key, value) -> storeKey(mirror, key).ifPresent(stored -> {
+                if (key.group() == null) {
+                    writes.add(write(
+                                    key.topicId(),
+                                    key.partition(),
+                                    (shard, writer) -> shard.putCompleteness(writer, stored, value))
+                            .toCompletableFuture());
+                } else {
+                    byShard.computeIfAbsent(stored.shard(topic.partitions()), number -> new HashMap<>())
+                            .put(stored, value);
+                }
+            }));
+            Map<StoreKey.OfSynced, Long> copy = offsets.getOrDefault(mirror, new ConcurrentHashMap<>());
+            byShard.forEach((number, some) ->
+                    writes.add(router.call(number, shard -> shard.putOffsets(number, cluster.nodeId(), mirror, some))
+                            .thenRun(() -> copy.putAll(some))));
+            return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new));
+        });
+    }
+
+    /**
+     * See {@link OffsetRetention}. In a cluster, the group's coordinator does not know which groups are synced, so it keeps the offsets of all of
+     * them while the partition is mirrored.
+     */
+    public long retentionStartMs(String group, String topicName, int partition) {
+        TopicImage image = cluster.image().topics().get(topicName);
+        if (image == null || partition >= image.partitions()) {
+            return OffsetRetention.NO_DELAY;
+        }
+        Mirroring mirroring = image.partition(partition).mirroring();
+        boolean singleNode = cluster.image().brokers().singleNode();
+        if (!isLoaded()
+                || (mirroring.readOnly()
+                        && (!singleNode
+                                || local.hasHere(new StoreKey.OfSynced(
+                                        image.mirror(), group, image.id(), image.incarnation(), partition))))) {
+            return OffsetRetention.NOT_STARTED;
+        }
+        // Positions also exist for stops from before releases were recorded.
+        return local.rowsHere(new PartitionId(image.id(), partition)).stream()
+                .flatMap(rows -> rows.positions().values().stream())
+                .mapToLong(LastPosition::stoppedAtMs)
+                .max()
+                .orElse(mirroring.releasedAtMs() < 0 ? OffsetRetention.NO_DELAY : mirroring.releasedAtMs());
+    }
+
+    /** Before the partitions close. What is being written still ends. */
+    @Override
+    public void close() {
+        local.close();
+    }
+}
