@@ -29,7 +29,8 @@ import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.runtime.RunningMirrors;
-import io.kagami.mirror.status.MirrorPeer;
+import io.kagami.mirror.status.CoordinatorCalls;
+import io.kagami.mirror.status.LeaderCalls;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.PrivateApi;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -104,12 +105,13 @@ public final class BrokerMirrors implements AutoCloseable {
                 ledger,
                 new ClusterGroups(cluster, calls, groups, local),
                 states,
-                (id, mirror, timeoutMs) -> calls.on(id, MirrorPeer.class, mirror, timeoutMs),
+                calls::on,
                 options.engine().get(),
                 options.credentials(),
                 node.clock(),
                 registry);
-        calls.serve(MirrorPeer.class, engine::peer);
+        calls.serve(LeaderCalls.class, mirror -> engine.view(LeaderCalls.class, mirror));
+        calls.serve(CoordinatorCalls.class, mirror -> engine.view(CoordinatorCalls.class, mirror));
         this.inspections = new Inspections(engine);
         this.verifier = new RecordVerifier(cluster, partitions, calls, inspections);
     }

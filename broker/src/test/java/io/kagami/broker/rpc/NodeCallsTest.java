@@ -14,7 +14,8 @@ import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.peer.Peers;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.status.MirrorPeer;
+import io.kagami.mirror.status.CoordinatorCalls;
+import io.kagami.mirror.status.LeaderCalls;
 import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.MirrorMessages.NodeMessagesRequest;
 import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
@@ -248,7 +249,8 @@ class NodeCallsTest {
 
     @Test
     void everyCallOfAMirrorCanBeEncodedAndOtherTypesCannot() {
-        assertThat(Procedure.of(MirrorPeer.class)).hasSize(MirrorPeer.class.getMethods().length);
+        assertThat(Procedure.of(LeaderCalls.class)).hasSize(LeaderCalls.class.getMethods().length);
+        assertThat(Procedure.of(CoordinatorCalls.class)).hasSize(CoordinatorCalls.class.getMethods().length);
         assertThatThrownBy(() -> ValueCodec.of(Object.class)).hasMessageContaining("cannot be sent");
     }
 }

@@ -7,6 +7,7 @@ import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.LeaderCalls;
 import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
@@ -98,7 +99,7 @@ final class CommandResults {
             CompletableFuture<List<TopicResult>> response) {
         Command command = new Command(
                 topics, epochsBefore, results, response, mirror.executor().elapsedMs() + TIMEOUT_MS);
-        leaders.applyDesiredStates(() -> poll(command));
+        leaders.broadcast(LeaderCalls::applyDesiredStates, () -> poll(command));
     }
 
     private void poll(Command command) {

@@ -218,7 +218,7 @@ final class Discovery {
                 checkLoops();
             }
         });
-        leaders.sourceRefreshed();
+        leaders.local().sourceRefreshed();
         LeftOutRanges.store(mirror, leaders);
         if (again) {
             again = false;
@@ -248,8 +248,8 @@ final class Discovery {
                                     + " Use --stop to make it a regular, writable topic");
                 }
             } else if (finding instanceof Finding.Recreated recreated) {
-                leaders.fail(recreated.topic(), 0, Texts.recreated(recreated.is(), recreated.was()));
-                leaders.recordRecreation(recreated.topic(), recreated.is());
+                fail(recreated.topic(), 0, Texts.recreated(recreated.is(), recreated.was()));
+                leaders.send(recreated.topic(), leader -> leader.recordRecreation(recreated.topic(), recreated.is()));
             } else if (finding instanceof Finding.Identified known) {
                 identified.put(known.topic(), known.is());
             } else if (finding instanceof Finding.Grown grown) {
@@ -344,7 +344,7 @@ final class Discovery {
             if (statuses.all()
                     .noneMatch(part -> part.id().partition() >= first
                             && (part.isUnknown() || part.fetch().servedAtMs() > sinceMs))) {
-                leaders.fail(topic, first, text);
+                fail(topic, first, text);
             }
         });
     }
@@ -358,7 +358,7 @@ final class Discovery {
         }
         String refusal = EpochFence.refusal(epoch);
         if (refusal != null) {
-            leaders.fail(grown.topic(), 0, refusal);
+            fail(grown.topic(), 0, refusal);
             return;
         }
         mirror.onLoop(
@@ -396,7 +396,7 @@ final class Discovery {
     private void checkLoops() {
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
             if (topic.desired() == Desired.MIRRORING) {
-                source.mirrors().loop(topic.name()).ifPresent(loop -> leaders.fail(topic.name(), 0, loop.text()));
+                source.mirrors().loop(topic.name()).ifPresent(loop -> fail(topic.name(), 0, loop.text()));
             }
         }
     }
@@ -404,5 +404,10 @@ final class Discovery {
     void close() {
         closed = true;
         timer.cancel();
+    }
+
+    /** Each refresh repeats this, so a lost request is only late. */
+    private void fail(String topic, int firstPartition, String reason) {
+        leaders.send(topic, leader -> leader.fail(topic, firstPartition, reason));
     }
 }

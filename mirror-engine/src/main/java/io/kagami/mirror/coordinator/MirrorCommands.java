@@ -2,11 +2,11 @@ package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.LeaderCalls;
 import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorMessages.TopicResult;
@@ -80,9 +80,8 @@ public final class MirrorCommands {
             CompletableFuture<List<TopicResult>> response) {
 
         TopicSelection.of(mirror, words, exclude); // rejects an invalid pattern within this call
-        Runnable recover = mirror.leadership().singleNode()
-                ? () -> recoverNow(words, exclude, permits, response)
-                : () -> leaders.recheckSource(() -> recoverNow(words, exclude, permits, response));
+        Runnable recover = () ->
+                leaders.broadcast(LeaderCalls::recheckSource, () -> recoverNow(words, exclude, permits, response));
         if (source.isWrongCluster()) {
             // The cluster id check failed, so it is repeated first.
             source.recheckClusterId(recover, response::completeExceptionally);
@@ -170,14 +169,6 @@ public final class MirrorCommands {
         }
         List<String> resumed = to == Desired.MIRRORING ? toChange : List.of();
         propose(toChange, to, Set.of(), response, () -> outcomes.await(resumed, Map.of(), results, response));
-    }
-
-    public void stop(
-            List<String> words,
-            List<String> exclude,
-            Set<Permit> permits,
-            CompletableFuture<List<TopicResult>> response) {
-        stop(new StopRequest(words, exclude, permits, Drain.WAIT_MS), new ArrayList<>(), response);
     }
 
     /** @param warnings receives sentences for the operator before the answer completes */

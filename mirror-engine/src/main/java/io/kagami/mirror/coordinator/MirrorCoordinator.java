@@ -1,26 +1,38 @@
 package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Stages;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.ports.Leadership;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.CoordinatorCalls;
+import io.kagami.mirror.status.MirrorPeers;
 import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.sync.ConfigSync;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
+import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.Errors;
 
 /** The entry point of this package: the work that runs once per mirror, whichever brokers lead its partitions. Used on the mirror's loop only. */
-public final class MirrorCoordinator {
+public final class MirrorCoordinator implements CoordinatorCalls {
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final PartitionLeaders leaders;
@@ -32,13 +44,13 @@ public final class MirrorCoordinator {
     private final MirrorCommands commands;
     private final Descriptions descriptions;
 
-    public MirrorCoordinator(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, Syncs syncs) {
+    public MirrorCoordinator(MirrorContext mirror, SourceCluster source, MirrorPeers peers, ConfigSync configs) {
         this.mirror = mirror;
         this.source = source;
-        this.leaders = leaders;
-        this.syncs = syncs;
-        this.starter = new TopicStarter(
-                mirror, source, leaders::previewTruncation, syncs.configSync().sourceConfigs(), syncs.aclGate());
+        this.leaders = new PartitionLeaders(mirror, peers);
+        this.syncs = new Syncs(mirror, source, leaders, configs);
+        this.starter =
+                new TopicStarter(mirror, source, leaders::previewTruncation, configs.sourceConfigs(), syncs.aclGate());
         this.discovery = new Discovery(mirror, source, leaders, starter);
         this.receipts = new Receipts(mirror, source, leaders, syncs, this::onReceipt);
         this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, receipts);
@@ -49,36 +61,91 @@ public final class MirrorCoordinator {
     public void begin() {
         discovery.run();
         receipts.poll();
+        syncs.begin();
     }
 
     public void configured() {
+        syncs.configured();
         discovery.configured();
     }
 
-    public MirrorCommands commands() {
-        return commands;
+    @Override
+    public CompletionStage<MirrorResponse> start(StopRequest request) {
+        return confirmed(
+                        request.permits(),
+                        results -> commands.start(request.topics(), request.exclude(), request.permits(), results))
+                .thenApply(topics -> new MirrorResponse((short) 0, null, topics, List.of()));
     }
 
-    public void describe(boolean withPartitions, Consumer<MirrorDescription> then) {
+    @Override
+    public CompletionStage<MirrorResponse> stop(StopRequest request) {
+        List<String> warnings = new ArrayList<>();
+        return confirmed(request.permits(), results -> commands.stop(request, warnings, results))
+                .thenApply(topics -> new MirrorResponse((short) 0, null, topics, warnings));
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> pause(List<String> topics, List<String> exclude) {
+        return confirmed(Set.of(), results -> commands.pause(topics, exclude, results));
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> resume(List<String> topics, List<String> exclude) {
+        return confirmed(Set.of(), results -> commands.resume(topics, exclude, results));
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Permit> permits) {
+        return confirmed(permits, results -> commands.recover(topics, exclude, permits, results));
+    }
+
+    /** A command that finds nothing to change commits no metadata record, so a deposed coordinator would report success from stale metadata. */
+    private CompletionStage<List<TopicResult>> confirmed(
+            Set<Permit> permits, Consumer<CompletableFuture<List<TopicResult>>> command) {
+        if (permits.contains(Permit.DRY_RUN)) {
+            return Stages.of(command);
+        }
+        int term = mirror.leadership().coordinatorTerm(mirror.name());
+        CompletableFuture<?> barrier = mirror.leadership().catchUp().toCompletableFuture();
+        return Stages.of(command)
+                .thenCompose(results -> results.stream().allMatch(topic -> topic.errorCode() != 0)
+                        ? CompletableFuture.completedFuture(results)
+                        : (barrier.isCompletedExceptionally()
+                                        ? mirror.leadership().catchUp()
+                                        : barrier)
+                                .thenApply(current -> {
+                                    if (term == Leadership.NONE
+                                            || term != mirror.leadership().coordinatorTerm(mirror.name())) {
+                                        throw new Refused(
+                                                Errors.COORDINATOR_NOT_AVAILABLE.code(), "the coordinator has moved");
+                                    }
+                                    return results;
+                                }));
+    }
+
+    @Override
+    public CompletionStage<MirrorDescription> describe(boolean withPartitions) {
+        CompletableFuture<MirrorDescription> response = new CompletableFuture<>();
         CompletionStage<Void> counted = mirror.ledger().refreshCount(mirror.name());
         Runnable describe = () -> leaders.statusesOfAllBrokers(
                 mirror.topicNames(),
                 statuses -> mirror.whenDone(
-                        counted, done -> then.accept(description(statuses, withPartitions)), failure -> {
+                        counted, done -> response.complete(description(statuses, withPartitions)), failure -> {
                             List<String> notes = new ArrayList<>(statuses.notes());
                             notes.add("the loss ledger cannot be read, so its entries may be missing here: "
                                     + Texts.reason(failure));
-                            then.accept(description(new StatusSnapshot(statuses.byTopic(), notes), withPartitions));
+                            response.complete(
+                                    description(new StatusSnapshot(statuses.byTopic(), notes), withPartitions));
                         }));
         if (withPartitions) {
             syncs.compareGroups(describe);
         } else {
             describe.run();
         }
+        return response;
     }
 
-    /** Describes the mirror with statuses that the caller already has. */
-    public MirrorDescription description(StatusSnapshot statuses, boolean withPartitions) {
+    private MirrorDescription description(StatusSnapshot statuses, boolean withPartitions) {
         return descriptions.of(
                 statuses,
                 withPartitions,
@@ -87,37 +154,54 @@ public final class MirrorCoordinator {
     }
 
     /** Sentences about topics that are not mirrored, and configs that are not applied. */
-    public List<String> notes() {
+    private List<String> notes() {
         return Stream.of(starter.notes(), discovery.notes(), syncs.held())
                 .flatMap(List::stream)
                 .toList();
     }
 
-    /** Evaluates the mirror's filters and ACLs on the source. */
-    public void checkSource(Consumer<SourceCheck> then) {
-        new SourceInspection(mirror, source, mirror::covers, result -> then.accept(result.check())).start();
+    @Override
+    public CompletionStage<SourceCheck> checkSource() {
+        return Stages.of(response -> new SourceInspection(
+                        mirror, source, mirror::covers, result -> response.complete(result.check()))
+                .start());
     }
 
-    public void plan(StopRequest start, CompletableFuture<PlanClusterMirrorResponse> response) {
-        new StartPlan(mirror, source, leaders::previewTruncation, start, response).begin();
+    @Override
+    public CompletionStage<PlanClusterMirrorResponse> plan(StopRequest start) {
+        return Stages.of(
+                response -> new StartPlan(mirror, source, leaders::previewTruncation, start, response).begin());
     }
 
-    public void check(StopRequest request, long maxLagMs, CompletableFuture<CheckClusterMirrorResponse> response) {
-        new ReadinessCheck(mirror, source, leaders, syncs, discovery, request, maxLagMs, response).begin();
+    @Override
+    public CompletionStage<CheckClusterMirrorResponse> check(StopRequest request, long maxLagMs) {
+        return Stages.of(response ->
+                new ReadinessCheck(mirror, source, leaders, syncs, discovery, request, maxLagMs, response).begin());
     }
 
-    public void verify(StopRequest request, CompletableFuture<VerifyMirrorTopicsResponse> response) {
-        new TopicVerification(mirror, source, leaders, syncs, request, response).begin();
+    @Override
+    public CompletionStage<VerifyMirrorTopicsResponse> verify(StopRequest request) {
+        return Stages.of(response -> new TopicVerification(mirror, source, leaders, syncs, request, response).begin());
     }
 
-    /** See {@link io.kagami.mirror.status.LeaderEvents#topicUnknown}. */
-    public void onTopicUnknown(String topic) {
-        discovery.suspect(topic);
+    @Override
+    public CompletionStage<Void> mirroringStarted() {
+        return Stages.after(syncs::mirroring);
     }
 
-    /** See {@link io.kagami.mirror.status.LeaderEvents#writable}. */
-    public void onWritable(String topic) {
-        receipts.onWritable(topic);
+    @Override
+    public CompletionStage<Void> topicUnknown(String topic) {
+        return Stages.after(() -> discovery.suspect(topic));
+    }
+
+    @Override
+    public CompletionStage<Void> beforeWritable(PartitionStatus partition, long mirroredEnd) {
+        return Stages.of(done -> syncs.clampOffsets(partition, mirroredEnd, () -> done.complete(null)));
+    }
+
+    @Override
+    public CompletionStage<Void> writable(String topic) {
+        return Stages.after(() -> receipts.onWritable(topic));
     }
 
     private void onReceipt(String topic) {
@@ -129,5 +213,6 @@ public final class MirrorCoordinator {
         discovery.close();
         stops.close();
         receipts.close();
+        syncs.close();
     }
 }

@@ -94,9 +94,9 @@ final class Receipts {
         return same ? receipt : null;
     }
 
-    /** In a cluster, the last partition can become writable while there is no coordinator, and a leader can fail before it has reported. */
+    /** The last partition can become writable while there is no coordinator, and a leader can fail before it has reported. */
     void poll() {
-        if (closed || mirror.leadership().singleNode()) {
+        if (closed) {
             return;
         }
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
@@ -125,7 +125,7 @@ final class Receipts {
                 .filter(local -> local.desired() == Desired.STOPPED)
                 .orElse(null);
         // Each leader reports its own partitions, so only the last report is worth a request to all of them.
-        if (topic == null || (!mirror.leadership().singleNode() && !isReleased(topic))) {
+        if (topic == null || !isReleased(topic)) {
             return;
         }
         leaders.statuses(List.of(name), statuses -> {

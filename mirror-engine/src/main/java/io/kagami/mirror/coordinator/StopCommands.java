@@ -10,6 +10,7 @@ import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.LeaderCalls;
 import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
@@ -181,7 +182,7 @@ final class StopCommands {
         topics.addAll(stop.alreadyStopped());
         Waiting command = new Waiting(stop, topics, new TreeSet<>(topics));
         waiting.add(command);
-        leaders.applyDesiredStates(this::respondToFinished);
+        leaders.broadcast(LeaderCalls::applyDesiredStates, this::respondToFinished);
         mirror.executor().after(TIMEOUT_MS, () -> respond(command));
     }
 

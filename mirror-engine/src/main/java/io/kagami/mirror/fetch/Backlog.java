@@ -2,6 +2,7 @@ package io.kagami.mirror.fetch;
 
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
+import io.kagami.mirror.Moment;
 import io.kagami.mirror.core.BatchSpan;
 import io.kagami.mirror.core.FetchSession.Slot;
 import io.kagami.mirror.core.LogDensity;

@@ -3,6 +3,7 @@ package io.kagami.mirror.fetch;
 import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.Moment;
 import io.kagami.mirror.core.FetchPlan;
 import io.kagami.mirror.core.FetchSession;
 import io.kagami.mirror.core.FetchSession.Plan;

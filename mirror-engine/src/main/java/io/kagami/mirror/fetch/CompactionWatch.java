@@ -1,6 +1,7 @@
 package io.kagami.mirror.fetch;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Moment;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Completeness;
 import io.kagami.mirror.core.LedgerEntry;

@@ -2,6 +2,7 @@ package io.kagami.mirror.fetch;
 
 import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Moment;
 import io.kagami.mirror.core.HoleCheck;
 import io.kagami.mirror.core.LogDensity;
 import io.kagami.mirror.core.OffsetRules;

@@ -1,6 +1,7 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.Windows;
 import io.kagami.mirror.align.Alignment;
@@ -14,32 +15,33 @@ import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.fetch.PartitionFetch;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.FencedOffset;
+import io.kagami.mirror.status.LeaderCalls;
 import io.kagami.mirror.status.LeaderEvents;
-import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TruncationPreview;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 
 /** The entry point of this package: runs the partitions that this broker leads for one mirror, and serves requests about them. Used on the mirror's loop only. */
-public final class MirrorLeader implements PartitionLeaders {
+public final class MirrorLeader implements LeaderCalls {
     private static final long RELOAD_AFTER_MS = 1000;
     private static final long LOAD_RETRY_MS = 500;
     private static final int REPORTS_IN_FLIGHT = 1000;
@@ -106,7 +108,7 @@ public final class MirrorLeader implements PartitionLeaders {
             if (topic.permits().contains(Permit.RECOVER) && topic.desiredIndex() > recoverIndex) {
                 // The command's own request to check the cluster id again may not have reached this node.
                 recoverIndex = topic.desiredIndex();
-                recheckSource(() -> {});
+                mirror.executor().post(this::recheckSource);
             }
             for (MirrorPartition id : mirror.partitionsOf(topic)) {
                 int tenure = mirror.leadership().tenure(id);
@@ -166,22 +168,13 @@ public final class MirrorLeader implements PartitionLeaders {
                 mirror.journal().state(id).orElse(null));
         partitions.add(part);
         part.reconcile(topic);
-        if (part.phase() == Phase.MIRRORING && !mirror.leadership().singleNode()) {
+        if (part.phase() == Phase.MIRRORING) {
             shared.events().mirroringStarted(); // a sync may have missed the partition during the election
         }
     }
 
-    /** Whether all these partitions are loaded here. */
-    public boolean runs(List<At> wanted) {
-        Set<At> loaded = new HashSet<>();
-        partitions
-                .all()
-                .forEach(part -> loaded.add(new At(part.id().topic(), part.id().partition())));
-        return loaded.containsAll(wanted);
-    }
-
     /** What keeps this node from mirroring. */
-    public List<String> notes() {
+    private List<String> notes() {
         List<String> notes = new ArrayList<>();
         if (!shared.source().isReachable() || shared.source().isWrongCluster()) {
             notes.add(shared.source().status());
@@ -218,8 +211,8 @@ public final class MirrorLeader implements PartitionLeaders {
         }
     }
 
-    /** What {@link #statuses} would respond at this moment. */
-    public StatusSnapshot snapshot(Collection<String> topics) {
+    @Override
+    public CompletionStage<StatusSnapshot> statuses(List<String> topics) {
         Map<String, List<PartitionStatus>> byTopic = new HashMap<>();
         for (String topic : topics) {
             byTopic.put(
@@ -228,133 +221,101 @@ public final class MirrorLeader implements PartitionLeaders {
                             .map(PartitionLifecycle::status)
                             .toList());
         }
-        return new StatusSnapshot(byTopic);
+        return CompletableFuture.completedFuture(new StatusSnapshot(byTopic, notes()));
     }
 
-    /** Requests are served in order and never within the call, as they would be by another broker. */
-    private void serve(Runnable request) {
-        mirror.executor().post(() -> {
-            if (!closed) {
-                request.run();
+    @Override
+    public CompletionStage<Long> clockMs() {
+        return CompletableFuture.completedFuture(mirror.executor().nowMs());
+    }
+
+    @Override
+    public CompletionStage<Void> applyDesiredStates() {
+        return Stages.after(this::reconcile);
+    }
+
+    @Override
+    public CompletionStage<Void> recheckSource() {
+        SourceCluster source = shared.source();
+        return source.isWrongCluster() && !closed
+                ? Stages.of(done -> source.recheckClusterId(() -> done.complete(null), done::completeExceptionally))
+                : CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public CompletionStage<Void> sourceRefreshed() {
+        return Stages.after(shared.fetchers()::onMetadataRefreshed);
+    }
+
+    @Override
+    public CompletionStage<Void> fail(String topic, int firstPartition, String reason) {
+        for (PartitionLifecycle part : partitions.of(topic)) {
+            boolean alreadyFailed = part.phase() == Phase.FAILED && part.state().retryAttempt() < 0;
+            if (part.id().partition() >= firstPartition && part.phase() != Phase.STOPPED && !alreadyFailed) {
+                part.failed(Failure.permanent(reason));
             }
-        });
+        }
+        return CompletableFuture.completedFuture(null);
     }
 
     @Override
-    public void statuses(Collection<String> topics, Consumer<StatusSnapshot> then) {
-        serve(() -> then.accept(snapshot(topics)));
+    public CompletionStage<Void> recordRecreation(String topic, Uuid newId) {
+        partitions.of(topic).forEach(part -> shared.fetchers().recordRecreation(part.fetch(), newId));
+        return CompletableFuture.completedFuture(null);
     }
 
     @Override
-    public void applyDesiredStates(Runnable then) {
-        serve(() -> {
-            reconcile();
-            then.run();
-        });
+    public CompletionStage<Map<String, String>> compareTails(List<MirrorPartition> ids) {
+        List<PartitionFetch> parts = ids.stream()
+                .flatMap(id -> partitions.find(id).stream())
+                .map(PartitionLifecycle::fetch)
+                .toList();
+        if (parts.size() < ids.size()) {
+            throw new Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "the partition leaders are changing; retry");
+        }
+        Map<String, String> reasons = new HashMap<>();
+        return Stages.of(result -> shared.fetchers()
+                .compareTails(
+                        parts,
+                        (part, reason) -> reasons.put(
+                                part.id().topic(), "partition " + part.id().partition() + ": " + reason),
+                        () -> result.complete(Map.copyOf(reasons))));
     }
 
+    /** Reads the source's metadata and the stored positions first, because the topic need not be in a mirror. */
     @Override
-    public void recheckSource(Runnable then) {
-        serve(() -> {
-            if (shared.source().isWrongCluster()) {
-                shared.source().recheckClusterId(then, failure -> then.run());
-            } else {
-                then.run();
-            }
-        });
-    }
-
-    @Override
-    public void sourceRefreshed() {
-        serve(shared.fetchers()::onMetadataRefreshed);
-    }
-
-    @Override
-    public void fail(String topic, int firstPartition, String reason) {
-        serve(() -> {
-            for (PartitionLifecycle part : partitions.of(topic)) {
-                boolean alreadyFailed =
-                        part.phase() == Phase.FAILED && part.state().retryAttempt() < 0;
-                if (part.id().partition() >= firstPartition && part.phase() != Phase.STOPPED && !alreadyFailed) {
-                    part.failed(Failure.permanent(reason));
-                }
-            }
-        });
-    }
-
-    @Override
-    public void recordRecreation(String topic, Uuid newId) {
-        serve(() -> partitions.of(topic).forEach(part -> shared.fetchers().recordRecreation(part.fetch(), newId)));
-    }
-
-    @Override
-    public void compareTails(Collection<String> topics, Consumer<Map<String, String>> then) {
-        serve(() -> {
-            Map<String, String> reasons = new HashMap<>();
-            List<PartitionFetch> parts = topics.stream()
-                    .flatMap(topic -> partitions.of(topic).stream())
-                    .map(PartitionLifecycle::fetch)
-                    .toList();
-            shared.fetchers()
-                    .compareTails(
-                            parts,
-                            (part, reason) -> reasons.put(
-                                    part.id().topic(), "partition " + part.id().partition() + ": " + reason),
-                            () -> then.accept(Map.copyOf(reasons)));
-        });
-    }
-
-    @Override
-    public void previewTruncation(
-            LocalTopic topic,
-            Set<Permit> permits,
-            List<KnownCommon.Memory> sourceMemory,
-            Consumer<TruncationPreview> then) {
-        previewTruncation(topic, IntStream.range(0, topic.partitions()).boxed().toList(), permits, sourceMemory, then);
-    }
-
-    /** For some partitions of the topic, at least one. Their stored positions are read first, because the topic need not be in a mirror. */
-    public void previewTruncation(
-            LocalTopic topic,
-            List<Integer> numbers,
-            Set<Permit> permits,
-            List<KnownCommon.Memory> sourceMemory,
-            Consumer<TruncationPreview> then) {
+    public CompletionStage<TruncationPreview> previewTruncation(
+            LocalTopic topic, List<MirrorPartition> ids, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory) {
+        CompletableFuture<TruncationPreview> result = new CompletableFuture<>();
+        List<Integer> numbers = ids.stream().map(MirrorPartition::partition).toList();
         Consumer<Throwable> failed = failure ->
-                then.accept(TruncationPreview.failed("the logs cannot be compared: " + Texts.reason(failure)));
+                result.complete(TruncationPreview.failed("the logs cannot be compared: " + Texts.reason(failure)));
         Runnable compare = () -> mirror.whenDone(
-                CompletableFuture.allOf(numbers.stream()
-                        .map(number -> new MirrorPartition(mirror.name(), topic.name(), topic.topicId(), number))
+                CompletableFuture.allOf(ids.stream()
                         .map(id -> mirror.journal().load(id).toCompletableFuture())
                         .toArray(CompletableFuture<?>[]::new)),
-                loaded -> shared.alignment().preview(topic, numbers, permits, sourceMemory, then),
+                loaded -> shared.alignment().preview(topic, numbers, permits, sourceMemory, result::complete),
                 failed);
-        serve(() -> {
-            if (mirror.leadership().singleNode()) {
-                compare.run();
-            } else {
-                shared.source().metadata(List.of(topic.name()), metadata -> compare.run(), failed);
-            }
-        });
+        shared.source().metadata(List.of(topic.name()), metadata -> compare.run(), failed);
+        return result;
     }
 
     @Override
-    public void stopReports(LocalTopic topic, Consumer<List<StopReport>> then) {
+    public CompletionStage<List<StopReport>> stopReports(LocalTopic topic) {
         List<StopReport> reports = new ArrayList<>();
-        serve(() -> Windows.run(
+        return Stages.of(result -> Windows.run(
                 List.copyOf(partitions.of(topic.name())),
                 REPORTS_IN_FLIGHT,
                 (part, next) -> positions.report(part, topic.desiredIndex(), report -> {
                     reports.add(report);
                     next.run();
                 }),
-                () -> then.accept(List.copyOf(reports))));
+                () -> result.complete(List.copyOf(reports))));
     }
 
     @Override
-    public void commit(
-            String group, List<FencedOffset> offsets, Consumer<Set<At>> applied, Consumer<Throwable> failed) {
-        serve(() -> mirror.onLoop(commits.commit(group, offsets), applied, failed));
+    public CompletionStage<Set<At>> commit(String group, List<FencedOffset> offsets) {
+        return commits.commit(group, offsets);
     }
 
     /** Stops fetching. Stored states are unchanged, and appends in flight still complete. */

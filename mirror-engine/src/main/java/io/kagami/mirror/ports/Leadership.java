@@ -16,11 +16,6 @@ public interface Leadership {
         return 0;
     }
 
-    /** Whether this node does everything, so that no request leaves it. */
-    default boolean singleNode() {
-        return true;
-    }
-
     /** The other brokers that are not fenced. */
     default List<Integer> otherBrokers() {
         return List.of();

@@ -4,11 +4,13 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.MirrorCoordinator;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
-import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.status.MirrorPeers;
+import io.kagami.mirror.status.OpenRequests;
 import io.kagami.mirror.sync.ConfigSync;
-import io.kagami.mirror.sync.Syncs;
-import java.util.function.Function;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.Errors;
 
 /** This node's work as a mirror's coordinator, for one term. Its tasks and timers end with it. Used on the mirror's loop only. */
 final class Coordination {
@@ -16,24 +18,16 @@ final class Coordination {
 
     private final int term;
     private final MirrorContext mirror;
-    private final Syncs syncs;
     private final MirrorCoordinator coordinator;
     private final OpenRequests requests = new OpenRequests();
     private String loadFailure;
     private boolean running;
     private boolean closed;
 
-    Coordination(
-            int term,
-            MirrorContext shared,
-            SourceCluster source,
-            ConfigSync configs,
-            Function<MirrorContext, PartitionLeaders> routing) {
+    Coordination(int term, MirrorContext shared, SourceCluster source, ConfigSync configs, MirrorPeers peers) {
         this.term = term;
         this.mirror = shared.with(new TermExecutor(shared.executor()));
-        PartitionLeaders leaders = routing.apply(mirror);
-        this.syncs = new Syncs(mirror, source, leaders, configs);
-        this.coordinator = new MirrorCoordinator(mirror, source, leaders, syncs);
+        this.coordinator = new MirrorCoordinator(mirror, source, peers, configs);
     }
 
     /** Starts when the offsets that earlier coordinators have synced are loaded. */
@@ -43,7 +37,6 @@ final class Coordination {
                 loaded -> {
                     running = true;
                     coordinator.begin();
-                    syncs.begin();
                 },
                 failure -> {
                     loadFailure = Texts.reason(failure);
@@ -59,28 +52,25 @@ final class Coordination {
         return running;
     }
 
-    String loadingText() {
-        return "Mirror states are still loading" + (loadFailure == null ? "" : " (" + loadFailure + ")")
-                + "; retry the request.";
-    }
-
-    Syncs syncs() {
-        return syncs;
-    }
-
     MirrorCoordinator coordinator() {
         return coordinator;
     }
 
-    /** They fail when the term ends. */
-    OpenRequests requests() {
-        return requests;
+    /** Returns the coordinator for one call, whose response fails when the term ends. */
+    MirrorCoordinator admit(CompletableFuture<?> response) {
+        if (!running) {
+            throw new Refused(
+                    Errors.COORDINATOR_LOAD_IN_PROGRESS.code(),
+                    "Mirror states are still loading" + (loadFailure == null ? "" : " (" + loadFailure + ")")
+                            + "; retry the request.");
+        }
+        requests.add(response);
+        return coordinator;
     }
 
     void close() {
         closed = true;
         coordinator.close();
-        syncs.close();
         requests.close();
         mirror.meters().resigned();
     }

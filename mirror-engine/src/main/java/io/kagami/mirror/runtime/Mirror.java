@@ -3,8 +3,6 @@ package io.kagami.mirror.runtime;
 import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.MirrorConfig;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.coordinator.MirrorCommands;
-import io.kagami.mirror.coordinator.MirrorCoordinator;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.leader.MirrorLeader;
 import io.kagami.mirror.leader.SourceRefresh;
@@ -14,19 +12,23 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
-import io.kagami.mirror.status.MirrorPeer;
-import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.status.CoordinatorCalls;
+import io.kagami.mirror.status.CoordinatorLink;
+import io.kagami.mirror.status.LeaderCalls;
+import io.kagami.mirror.status.LeaderEvents;
+import io.kagami.mirror.status.MirrorPeers;
 import io.kagami.mirror.sync.ConfigSync;
 import io.kagami.mirror.sync.RetentionGuard;
-import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.client.ClusterClient;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
+import org.apache.kafka.common.protocol.Errors;
 
 /** Builds the components of one mirror on this node, and gives them their roles. Used on the mirror's loop only. */
-final class Mirror {
+final class Mirror implements MirrorPeers {
     private static final long JOURNAL_RETRY_MS = 1000;
 
     private final MirrorContext mirror;
@@ -34,11 +36,11 @@ final class Mirror {
     private final ConfigSync configs;
     private final MirrorLeader leader;
     private final SourceRefresh refresh;
-    private final LocalPeer peer;
+    private final LoopCalls calls;
+    private final Map<Class<?>, Object> views;
     private final RangeReader ranges;
-    private final MirrorPeer.Directory peers;
+    private final MirrorPeers others;
     private final CoordinatorLink link;
-    private final UnaryOperator<PartitionLeaders> routing;
     /** Null unless this node is the mirror's coordinator. */
     private Coordination coordination;
 
@@ -48,28 +50,58 @@ final class Mirror {
     /**
      * @param pinned the source's cluster id, or null before the first contact
      * @param others this mirror on the other nodes
-     * @param routing wraps the coordinator's way to the partition leaders
      */
-    Mirror(
-            MirrorContext mirror,
-            FlightBudget budget,
-            ClusterClient client,
-            String pinned,
-            MirrorPeer.Directory others,
-            UnaryOperator<PartitionLeaders> routing) {
+    Mirror(MirrorContext mirror, FlightBudget budget, ClusterClient client, String pinned, MirrorPeers others) {
         this.mirror = mirror;
-        this.routing = routing;
-        this.source = new SourceCluster(mirror, client, pinned, clusterId -> leader().onWrongCluster());
+        this.others = others;
+        this.source = new SourceCluster(mirror, client, pinned, clusterId -> onWrongCluster());
         this.configs = new ConfigSync(mirror, source);
         this.ranges = new RangeReader(mirror, source);
-        this.peers = (node, name, timeoutMs) ->
-                node == mirror.leadership().self() ? peer() : others.on(node, name, timeoutMs);
-        this.link = new CoordinatorLink(mirror, peers);
-        RoutedEvents events = new RoutedEvents(mirror, link, () -> coordination, configs::soon);
+        this.link = new CoordinatorLink(mirror, this);
+        LeaderEvents events = new LeaderEvents(mirror, link, this::onMirroring);
         this.leader = new MirrorLeader(mirror, source, budget, new RetentionGuard(mirror, configs), events);
-        this.refresh = new SourceRefresh(mirror, source, leader::sourceRefreshed);
-        this.peer = new LocalPeer(mirror, leader, () -> coordination);
+        this.calls = new LoopCalls(mirror.executor());
+        this.views = Map.of(
+                LeaderCalls.class,
+                calls.view(LeaderCalls.class, response -> leader),
+                CoordinatorCalls.class,
+                calls.view(CoordinatorCalls.class, this::coordinatorFor));
+        this.refresh = new SourceRefresh(mirror, source, view(LeaderCalls.class)::sourceRefreshed);
         followCoordinatorTerm();
+    }
+
+    @Override
+    public <T> T on(int node, Class<T> api, String name, long timeoutMs) {
+        return node == mirror.leadership().self() ? view(api) : others.on(node, api, name, timeoutMs);
+    }
+
+    /** The {@link LeaderCalls} or {@link CoordinatorCalls} of this node. Thread-safe. */
+    <T> T view(Class<T> api) {
+        return api.cast(views.get(api));
+    }
+
+    private CoordinatorCalls coordinatorFor(CompletableFuture<?> response) {
+        if (coordination == null) {
+            throw new Refused(
+                    Errors.NOT_COORDINATOR.code(),
+                    "node " + mirror.leadership().self() + " is not the mirror's coordinator");
+        }
+        return coordination.admit(response);
+    }
+
+    private boolean isCoordinator() {
+        return coordination != null && coordination.isRunning();
+    }
+
+    private void onWrongCluster() {
+        leader.onWrongCluster();
+    }
+
+    /** The coordinator reads the source's configs in its own syncs. */
+    private void onMirroring() {
+        if (!isCoordinator()) {
+            configs.soon();
+        }
     }
 
     /** Returns whether a new term has begun. */
@@ -82,14 +114,7 @@ final class Mirror {
         if (coordination != null || term == Leadership.NONE) {
             return false;
         }
-        // A term ends when a single node becomes a cluster.
-        boolean alone = mirror.leadership().singleNode();
-        coordination = new Coordination(
-                term,
-                mirror,
-                source,
-                configs,
-                scoped -> routing.apply(alone ? leader : new RoutedLeaders(scoped, peers, leader)));
+        coordination = new Coordination(term, mirror, source, configs, this);
         return true;
     }
 
@@ -152,8 +177,7 @@ final class Mirror {
 
     private void configured() {
         leader.configured();
-        if (coordination != null && coordination.isRunning()) {
-            coordination.syncs().configured();
+        if (isCoordinator()) {
             coordination.coordinator().configured();
         } else if (started) {
             configs.soon();
@@ -165,15 +189,6 @@ final class Mirror {
         return source;
     }
 
-    MirrorLeader leader() {
-        return leader;
-    }
-
-    /** Thread-safe. */
-    LocalPeer peer() {
-        return peer;
-    }
-
     /** Thread-safe. */
     CoordinatorLink link() {
         return link;
@@ -181,12 +196,12 @@ final class Mirror {
 
     /** Reads batches of a mirror topic from the source. Thread-safe. */
     CompletionStage<RangeReader.Batches> readSource(String topic, int partition, long offset, int bytes) {
-        return peer.serve(result -> ranges.read(SourceKey.of(ownTopic(topic), partition), offset, bytes, result));
+        return calls.serve(result -> ranges.read(SourceKey.of(ownTopic(topic), partition), offset, bytes, result));
     }
 
     /** Whether compaction may have removed records of a mirror topic on either cluster. Thread-safe. */
     CompletionStage<Boolean> isCompacted(String topic) {
-        return peer.serve(result -> result.complete(mirror.compacted(topic)
+        return calls.serve(result -> result.complete(mirror.compacted(topic)
                 || configs.sourceConfigs()
                         .last(topic)
                         .filter(onSource -> onSource.values()
@@ -204,23 +219,10 @@ final class Mirror {
                         "the topic does not belong to mirror " + mirror.name()));
     }
 
-    /** This and the next two need a node that is the coordinator. */
-    Syncs syncs() {
-        return coordination.syncs();
-    }
-
-    MirrorCoordinator coordinator() {
-        return coordination.coordinator();
-    }
-
-    MirrorCommands commands() {
-        return coordinator().commands();
-    }
-
     void close() {
         closed = true;
         link.close();
-        peer.close();
+        calls.close();
         if (coordination != null) {
             coordination.close();
         }

@@ -20,8 +20,8 @@ import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.LossLedger;
 import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.SyncedOffsets;
-import io.kagami.mirror.status.MirrorPeer;
-import io.kagami.mirror.status.MirrorPeer.Command;
+import io.kagami.mirror.status.CoordinatorCalls;
+import io.kagami.mirror.status.MirrorPeers;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -49,7 +49,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,7 +66,7 @@ public final class RunningMirrors implements MirrorEngine {
     private final LossLedger ledger;
     private final LocalGroups groups;
     private final SyncedOffsets synced;
-    private final MirrorPeer.Directory peers;
+    private final MirrorPeers peers;
     private volatile EngineOptions options;
     private final InstantSource clock;
     private final MeterRegistry registry;
@@ -98,7 +97,7 @@ public final class RunningMirrors implements MirrorEngine {
             LossLedger ledger,
             LocalGroups groups,
             SyncedOffsets synced,
-            MirrorPeer.Directory peers,
+            MirrorPeers peers,
             EngineOptions options,
             MirrorCredentials credentials,
             InstantSource clock,
@@ -252,8 +251,7 @@ public final class RunningMirrors implements MirrorEngine {
         MirrorConfig config = parse(spec);
         MirrorLoop loop = loop(spec.name());
         MirrorContext context = context(spec.name(), config, loop, registry);
-        Mirror mirror = new Mirror(
-                context, budget, client(spec.name(), config), spec.sourceClusterId(), peers, UnaryOperator.identity());
+        Mirror mirror = new Mirror(context, budget, client(spec.name(), config), spec.sourceClusterId(), peers);
         mirrors.put(spec.name(), new Entry(spec, loop, mirror, new AtomicBoolean()));
         loop.post(mirror::begin);
     }
@@ -275,8 +273,8 @@ public final class RunningMirrors implements MirrorEngine {
      *
      * @throws Refused if there is no such mirror
      */
-    public MirrorPeer peer(String mirror) {
-        return running(mirror).peer();
+    public <T> T view(Class<T> calls, String mirror) {
+        return running(mirror).view(calls);
     }
 
     Mirror running(String name) {
@@ -288,7 +286,7 @@ public final class RunningMirrors implements MirrorEngine {
     }
 
     <T> CompletionStage<T> atCoordinator(
-            String mirror, long timeoutMs, boolean repeatable, Function<MirrorPeer, CompletionStage<T>> work) {
+            String mirror, long timeoutMs, boolean repeatable, Function<CoordinatorCalls, CompletionStage<T>> work) {
         try {
             return running(mirror).link().call(FORWARD_TIMEOUT_MS + timeoutMs, repeatable, work);
         } catch (Refused e) {
@@ -296,49 +294,48 @@ public final class RunningMirrors implements MirrorEngine {
         }
     }
 
-    /** A repeated recopy would empty the log again. Every other command finds what its first run did. */
-    private CompletionStage<MirrorResponse> command(String mirror, Command command, StopRequest arguments) {
-        boolean repeatable = !arguments.permits().contains(Permit.RECOPY);
-        return atCoordinator(mirror, arguments.timeoutMs(), repeatable, peer -> peer.command(command, arguments));
-    }
-
-    private CompletionStage<List<TopicResult>> command(
-            String mirror, Command command, List<String> topics, List<String> exclude, Set<Permit> permits) {
-        return command(mirror, command, new StopRequest(topics, exclude, permits, Drain.WAIT_MS))
+    @Override
+    public CompletionStage<List<TopicResult>> start(
+            String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
+        return atCoordinator(
+                        mirror,
+                        0,
+                        !permits.contains(Permit.RECOPY),
+                        coordinator -> coordinator.start(new StopRequest(topics, exclude, permits, 0)))
                 .thenApply(MirrorResponse::topics);
     }
 
     @Override
-    public CompletionStage<List<TopicResult>> start(
-            String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
-        return command(mirror, Command.START, topics, exclude, permits);
-    }
-
-    @Override
     public CompletionStage<List<TopicResult>> pause(String mirror, List<String> topics, List<String> exclude) {
-        return command(mirror, Command.PAUSE, topics, exclude, Set.of());
+        return atCoordinator(mirror, 0, true, coordinator -> coordinator.pause(topics, exclude));
     }
 
     @Override
     public CompletionStage<List<TopicResult>> resume(String mirror, List<String> topics, List<String> exclude) {
-        return command(mirror, Command.RESUME, topics, exclude, Set.of());
+        return atCoordinator(mirror, 0, true, coordinator -> coordinator.resume(topics, exclude));
     }
 
     @Override
     public CompletionStage<List<TopicResult>> stop(
             String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
-        return command(mirror, Command.STOP, topics, exclude, permits);
+        return stop(mirror, new StopRequest(topics, exclude, permits, Drain.WAIT_MS))
+                .thenApply(MirrorResponse::topics);
     }
 
     @Override
     public CompletionStage<MirrorResponse> stop(String mirror, StopRequest request) {
-        return command(mirror, Command.STOP, request);
+        return atCoordinator(mirror, request.timeoutMs(), true, coordinator -> coordinator.stop(request));
     }
 
     @Override
     public CompletionStage<List<TopicResult>> recover(
             String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
-        return command(mirror, Command.RECOVER, topics, exclude, permits);
+        // A repeated recopy would empty the log again. Every other command finds what its first run did.
+        return atCoordinator(
+                mirror,
+                0,
+                !permits.contains(Permit.RECOPY),
+                coordinator -> coordinator.recover(topics, exclude, permits));
     }
 
     @Override
@@ -348,7 +345,7 @@ public final class RunningMirrors implements MirrorEngine {
 
     @Override
     public CompletionStage<SourceCheck> checkSource(String mirror) {
-        return atCoordinator(mirror, 0, true, MirrorPeer::checkSource);
+        return atCoordinator(mirror, 0, true, CoordinatorCalls::checkSource);
     }
 
     @Override

@@ -16,18 +16,17 @@ import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.status.PartitionLeaders;
-import io.kagami.mirror.status.StatusSnapshot;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
@@ -43,32 +42,36 @@ class GroupComparisonTest {
 
     /** Implements one method of the interface, and keeps its default methods. */
     private static <T> T port(Class<T> type, String name, Function<Object[], Object> body) {
+        return port(type, Map.of(name, body));
+    }
+
+    private static <T> T port(Class<T> type, Map<String, Function<Object[], Object>> methods) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(),
                 new Class<?>[] {type},
-                (proxy, method, arguments) -> method.getName().equals(name)
-                        ? body.apply(arguments)
+                (proxy, method, arguments) -> methods.containsKey(method.getName())
+                        ? methods.get(method.getName()).apply(arguments)
                         : InvocationHandler.invokeDefault(proxy, method, arguments)));
     }
 
-    @SuppressWarnings("unchecked")
     private ReceiptOffsets receiptOffsets() {
         MirrorContext mirror = new MirrorContext(
                 "m",
                 MirrorConfig.parse(Map.of("bootstrap.servers", "a:1")),
                 EngineOptions.DEFAULT,
-                port(MirrorExecutor.class, "post", arguments -> tasks.add((Runnable) arguments[0])),
+                port(
+                        MirrorExecutor.class,
+                        Map.of("post", arguments -> tasks.add((Runnable) arguments[0]), "nowMs", arguments -> 0L)),
                 null,
-                port(LocalCluster.class, "configs", arguments -> Map.of()),
+                port(
+                        LocalCluster.class,
+                        Map.of("configs", arguments -> Map.of(), "topic", arguments -> Optional.empty())),
                 null,
                 null,
                 port(LocalGroups.class, "standings", arguments -> completedFuture(standings.get())),
                 port(SyncedOffsets.class, "last", arguments -> OptionalLong.empty()),
                 null);
-        PartitionLeaders leaders = port(PartitionLeaders.class, "statuses", arguments -> {
-            ((Consumer<StatusSnapshot>) arguments[1]).accept(new StatusSnapshot(Map.of()));
-            return null;
-        });
+        PartitionLeaders leaders = new PartitionLeaders(mirror, null);
         return new ReceiptOffsets(new GroupComparison(mirror, leaders, new SyncedGroups(mirror))::compare, tasks::add);
     }
 

@@ -28,8 +28,7 @@ public record ClusterLeadership(Cluster cluster, CurrentImage currentImage) impl
         return cluster.nodeId();
     }
 
-    @Override
-    public boolean singleNode() {
+    private boolean singleNode() {
         return cluster.image().brokers().singleNode();
     }
 

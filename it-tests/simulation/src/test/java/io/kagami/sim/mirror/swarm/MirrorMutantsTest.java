@@ -217,7 +217,7 @@ class MirrorMutantsTest {
                     Invariant.HONEST_LAG,
                     Scenario.SILENT_LEADER::run,
                     edit(
-                            "mirror/runtime/RoutedLeaders",
+                            "mirror/status/PartitionLeaders",
                             "for (MirrorPartition id : response.partitions()) {",
                             "for (MirrorPartition id : reported.keySet()) {")),
             mutant(

@@ -1,17 +1,16 @@
-package io.kagami.mirror.runtime;
+package io.kagami.mirror.status;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.status.MirrorPeer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Calls a mirror's coordinator wherever it is, and waits while it loads, or for a successor if it has failed. Thread-safe. */
-final class CoordinatorLink {
+public final class CoordinatorLink {
     /** Covers a broker session and an election, and ends before the CLI's request timeout. */
     private static final long PATIENCE_MS = 20_000;
 
@@ -21,23 +20,23 @@ final class CoordinatorLink {
     private static final long NO_QUORUM_MS = 8_000;
 
     private final MirrorContext mirror;
-    private final MirrorPeer.Directory peers;
+    private final MirrorPeers peers;
     private final OpenRequests requests = new OpenRequests();
 
     /** @param repeatable whether the call may be repeated after an unknown outcome */
     private record Call<T>(
-            Function<MirrorPeer, CompletionStage<T>> work,
+            Function<CoordinatorCalls, CompletionStage<T>> work,
             long timeoutMs,
             boolean repeatable,
             CompletableFuture<T> response) {}
 
-    /** @param peers also finds this node */
-    CoordinatorLink(MirrorContext mirror, MirrorPeer.Directory peers) {
+    public CoordinatorLink(MirrorContext mirror, MirrorPeers peers) {
         this.mirror = mirror;
         this.peers = peers;
     }
 
-    <T> CompletionStage<T> call(long timeoutMs, boolean repeatable, Function<MirrorPeer, CompletionStage<T>> work) {
+    public <T> CompletionStage<T> call(
+            long timeoutMs, boolean repeatable, Function<CoordinatorCalls, CompletionStage<T>> work) {
         Call<T> call = new Call<>(work, timeoutMs, repeatable, new CompletableFuture<>());
         requests.add(call.response());
         mirror.executor().post(() -> {
@@ -71,7 +70,7 @@ final class CoordinatorLink {
             return;
         }
         mirror.onLoop(
-                call.work().apply(peers.on(node, mirror.name(), call.timeoutMs())),
+                call.work().apply(peers.on(node, CoordinatorCalls.class, mirror.name(), call.timeoutMs())),
                 call.response()::complete,
                 failure -> {
                     Errors error = failure instanceof Refused refused ? Errors.forCode(refused.errorCode()) : null;
@@ -112,7 +111,7 @@ final class CoordinatorLink {
                                 + (quorum.isEmpty() ? "" : ". " + quorum)));
     }
 
-    void close() {
+    public void close() {
         requests.close();
     }
 }

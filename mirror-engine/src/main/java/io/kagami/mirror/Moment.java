@@ -1,6 +1,4 @@
-package io.kagami.mirror.fetch;
-
-import io.kagami.mirror.MirrorExecutor;
+package io.kagami.mirror;
 
 /**
  * A time on both of this node's clocks. Its order and its age come from the monotonic one, so a jump of the wall clock changes neither.
@@ -8,7 +6,7 @@ import io.kagami.mirror.MirrorExecutor;
  * @param wallMs what the wall clock showed then; -1 for {@link #NEVER}
  */
 public record Moment(long wallMs, long elapsedMs) {
-    static final Moment NEVER = new Moment(-1, Long.MIN_VALUE);
+    public static final Moment NEVER = new Moment(-1, Long.MIN_VALUE);
 
     /** The clocks are read one after the other and rounded, so a difference up to this is not a jump. */
     private static final long ROUNDING_MS = 2;
@@ -18,15 +16,15 @@ public record Moment(long wallMs, long elapsedMs) {
     }
 
     /** A stored time, perhaps of another node. One in the future shows by how much a clock is wrong at least, and counts as that old. */
-    static Moment stored(long wallMs, MirrorExecutor clock) {
+    public static Moment stored(long wallMs, MirrorExecutor clock) {
         return wallMs <= 0 ? NEVER : new Moment(wallMs, clock.elapsedMs() - Math.abs(clock.nowMs() - wallMs));
     }
 
-    boolean isKnown() {
+    public boolean isKnown() {
         return elapsedMs != NEVER.elapsedMs;
     }
 
-    Moment max(Moment other) {
+    public Moment max(Moment other) {
         return other.elapsedMs > elapsedMs ? other : this;
     }
 
@@ -35,7 +33,7 @@ public record Moment(long wallMs, long elapsedMs) {
     }
 
     /** This time by the wall clock as it is set now, so that its distance from the present is its age; -1 for {@link #NEVER}. */
-    long adjustedMs(MirrorExecutor clock) {
+    public long adjustedMs(MirrorExecutor clock) {
         if (!isKnown()) {
             return -1;
         }
@@ -49,7 +47,7 @@ public record Moment(long wallMs, long elapsedMs) {
     }
 
     /** As {@link #adjustedMs}, but a forward jump counts as time that has passed: the monotonic clock stands still while the machine is suspended. */
-    long earliestMs(MirrorExecutor clock) {
+    public long earliestMs(MirrorExecutor clock) {
         return Math.min(wallMs, adjustedMs(clock));
     }
 }

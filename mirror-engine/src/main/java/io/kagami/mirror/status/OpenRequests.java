@@ -1,4 +1,4 @@
-package io.kagami.mirror.runtime;
+package io.kagami.mirror.status;
 
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import java.util.ArrayList;
@@ -9,13 +9,13 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The requests that one mirror has not responded to. They fail when it closes, because its loop then drops their tasks. Thread-safe. */
-final class OpenRequests {
+public final class OpenRequests {
     /** Ordered, so that a seed determines a simulation. */
     private final Map<Object, CompletableFuture<?>> open = new LinkedHashMap<>();
 
     private boolean closed;
 
-    void add(CompletableFuture<?> response) {
+    public void add(CompletableFuture<?> response) {
         Object key = new Object();
         if (register(key, response)) {
             response.whenComplete((value, failure) -> remove(key));
@@ -35,7 +35,7 @@ final class OpenRequests {
         open.remove(key);
     }
 
-    void close() {
+    public void close() {
         List<CompletableFuture<?>> responses;
         synchronized (this) {
             closed = true;

@@ -1,4 +1,4 @@
-package io.kagami.mirror.runtime;
+package io.kagami.mirror.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

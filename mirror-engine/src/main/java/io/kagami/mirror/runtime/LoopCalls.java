@@ -1,0 +1,72 @@
+package io.kagami.mirror.runtime;
+
+import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.Stages;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.status.OpenRequests;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Serves each call to a mirror on this node as a task of its loop, whichever node has made it. Thread-safe. */
+final class LoopCalls {
+    private final MirrorExecutor loop;
+    private final OpenRequests requests = new OpenRequests();
+
+    LoopCalls(MirrorExecutor loop) {
+        this.loop = loop;
+    }
+
+    <T> CompletionStage<T> serve(Consumer<CompletableFuture<T>> work) {
+        CompletableFuture<T> response = new CompletableFuture<>();
+        requests.add(response);
+        loop.post(() -> {
+            try {
+                if (!response.isDone()) {
+                    work.accept(response);
+                }
+            } catch (Refused e) {
+                response.completeExceptionally(e);
+            } catch (RuntimeException e) {
+                response.completeExceptionally(
+                        new Refused(Errors.UNKNOWN_SERVER_ERROR.code(), "the mirror engine failed: " + e));
+                throw e; // the loop logs it
+            }
+        });
+        return response;
+    }
+
+    /**
+     * A thread-safe view of an object that belongs to the loop.
+     *
+     * @param calls an interface whose methods return stages
+     * @param target runs on the loop with the response of each call, and returns the object that serves it
+     */
+    <T> T view(Class<T> calls, Function<CompletableFuture<?>, T> target) {
+        return calls.cast(Proxy.newProxyInstance(
+                calls.getClassLoader(),
+                new Class<?>[] {calls},
+                (proxy, method, arguments) -> serve(
+                        response -> Stages.forward(invoke(method, target.apply(response), arguments), response))));
+    }
+
+    private static CompletionStage<?> invoke(Method method, Object target, Object[] arguments) {
+        try {
+            return (CompletionStage<?>) method.invoke(target, arguments);
+        } catch (ReflectiveOperationException e) {
+            if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw e.getCause() instanceof RuntimeException thrown ? thrown : new IllegalStateException(e);
+        }
+    }
+
+    /** Fails the open calls, whose tasks the loop will drop. */
+    void close() {
+        requests.close();
+    }
+}

@@ -1,0 +1,53 @@
+package io.kagami.mirror.status;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StopRequest;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.SourceCheck;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The commands and events that a mirror's coordinator serves, on metadata at least as new as the caller's. Any other node fails them with
+ * NOT_COORDINATOR.
+ */
+public interface CoordinatorCalls {
+    CompletionStage<MirrorResponse> start(StopRequest request);
+
+    CompletionStage<MirrorResponse> stop(StopRequest request);
+
+    CompletionStage<List<TopicResult>> pause(List<String> topics, List<String> exclude);
+
+    CompletionStage<List<TopicResult>> resume(List<String> topics, List<String> exclude);
+
+    CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Permit> permits);
+
+    CompletionStage<MirrorDescription> describe(boolean withPartitions);
+
+    /** Evaluates the mirror's filters and ACLs on the source. */
+    CompletionStage<SourceCheck> checkSource();
+
+    CompletionStage<PlanClusterMirrorResponse> plan(StopRequest start);
+
+    CompletionStage<CheckClusterMirrorResponse> check(StopRequest topics, long maxLagMs);
+
+    CompletionStage<VerifyMirrorTopicsResponse> verify(StopRequest topics);
+
+    /** A partition has entered MIRRORING. */
+    CompletionStage<Void> mirroringStarted();
+
+    /** A source broker does not know the topic, which may have been deleted. */
+    CompletionStage<Void> topicUnknown(String topic);
+
+    /** A stopping partition's log is final. It stays read-only until this completes, so that group offsets can be brought into its range. */
+    CompletionStage<Void> beforeWritable(PartitionStatus partition, long mirroredEnd);
+
+    /** All partitions of the topic that the caller leads are writable. */
+    CompletionStage<Void> writable(String topic);
+}

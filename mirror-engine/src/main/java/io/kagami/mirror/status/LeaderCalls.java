@@ -1,0 +1,62 @@
+package io.kagami.mirror.status;
+
+import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.MirrorPartition;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * The requests that a mirror's coordinator sends to one node, about the partitions that the node leads. A request is handled on metadata at least as
+ * new as the caller's.
+ */
+public interface LeaderCalls {
+    /** Omits the partitions that the node has not loaded. */
+    CompletionStage<StatusSnapshot> statuses(List<String> topics);
+
+    /** The node's wall clock, by which the times in its {@link #statuses} were taken. */
+    CompletionStage<Long> clockMs();
+
+    /** Completes when the node has started to act on the desired states in its metadata. */
+    CompletionStage<Void> applyDesiredStates();
+
+    /** A node that found another cluster at the source's address checks it again. */
+    CompletionStage<Void> recheckSource();
+
+    /** The coordinator on the same node has refreshed the source's metadata: checks epochs, log start offsets and fetcher assignments. */
+    CompletionStage<Void> sourceRefreshed();
+
+    /** Fails the topic's partitions from {@code firstPartition} upwards permanently, except stopped ones. */
+    CompletionStage<Void> fail(String topic, int firstPartition, String reason);
+
+    /** The source's topic has a new id: records in the loss ledger where each copy ends. */
+    CompletionStage<Void> recordRecreation(String topic, Uuid newId);
+
+    /**
+     * Compares the last batch of each partition with the source's, and returns a reason for each topic that differs or cannot be compared. Fails
+     * unless the node leads all these partitions.
+     */
+    CompletionStage<Map<String, String>> compareTails(List<MirrorPartition> partitions);
+
+    /**
+     * Finds what mirroring into these partitions of an existing topic would truncate, and changes nothing.
+     *
+     * @param sourceMemory by partition, what the source remembers of its own mirrors from this cluster
+     */
+    CompletionStage<TruncationPreview> previewTruncation(
+            LocalTopic topic,
+            List<MirrorPartition> partitions,
+            Set<Permit> permits,
+            List<KnownCommon.Memory> sourceMemory);
+
+    /** Reads what the topic's stop left in each partition. */
+    CompletionStage<List<StopReport>> stopReports(LocalTopic topic);
+
+    /** Commits a group's offsets, except fenced ones, and returns the partitions that were committed. */
+    CompletionStage<Set<At>> commit(String group, List<FencedOffset> offsets);
+}

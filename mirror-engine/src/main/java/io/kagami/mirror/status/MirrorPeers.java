@@ -1,0 +1,10 @@
+package io.kagami.mirror.status;
+
+/** Finds the {@link LeaderCalls} or {@link CoordinatorCalls} of a mirror on a node. Thread-safe. */
+public interface MirrorPeers {
+    /**
+     * A call on the result fails with BROKER_NOT_AVAILABLE if it was not delivered, and with COORDINATOR_NOT_AVAILABLE if its outcome is unknown,
+     * because the node was fenced or stayed silent for the timeout.
+     */
+    <T> T on(int node, Class<T> calls, String mirror, long timeoutMs);
+}
