@@ -196,12 +196,12 @@ public final class ImageConfig {
                         .map(MatchResult::group)
                         .distinct()
                         .filter(ImageVariables::isKey)
-                        .flatMap(key -> sources(key, error))
+                        .flatMap(this::sources)
                         .map(line -> "\n  " + line)
                         .collect(Collectors.joining());
     }
 
-    private Stream<String> sources(String key, String error) {
+    private Stream<String> sources(String key) {
         List<ConfigOverride> given = applied.stream()
                 .filter(each -> ListenerKey.Name.parse(each.key()).key().equals(key)
                         || each.key().equals(key))
@@ -212,7 +212,6 @@ public final class ImageConfig {
                     + ConfigText.escape(ImageVariables.nameOf(key)) + ".");
         }
         return given.stream()
-                .filter(each -> !error.contains(each.origin()))
                 .map(each -> ConfigText.key(each.key()) + " comes from " + ConfigText.escape(each.origin()) + ".");
     }
 }

@@ -19,8 +19,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.security.auth.login.AppConfigurationEntry;
 import javax.security.auth.login.Configuration;
@@ -37,7 +35,6 @@ final class JaasFile {
     static final String PROPERTY = "java.security.auth.login.config";
 
     private static final String SECTION = "KafkaServer";
-    private static final Pattern LINE = Pattern.compile("Line (\\d+)");
     private static final Map<String, String> MODULES = Map.of(
             "PLAIN", PlainLoginModule.class.getName(),
             "SCRAM-SHA-256", ScramLoginModule.class.getName(),
@@ -134,15 +131,10 @@ final class JaasFile {
         try {
             return Configuration.getInstance("JavaLoginConfig", new URIParameter(path.toUri()));
         } catch (NoSuchAlgorithmException e) {
-            throw malformed(subject, e);
+            // The JDK's message quotes the file, so it is not passed on.
+            throw new ConfigFault(
+                    subject + " is malformed; quote each value, and end each module and each section with a semicolon");
         }
-    }
-
-    /** The JDK's message quotes the file, so only its line number is passed on. */
-    private static ConfigFault malformed(String subject, Exception failure) {
-        Matcher line = LINE.matcher(String.valueOf(failure.getCause()));
-        return new ConfigFault(subject + " is malformed" + (line.find() ? " in line " + line.group(1) : "")
-                + "; quote each value, and end each module and each section with a semicolon");
     }
 
     /** As in Kafka, the first module with an option defines it, and the node's own user name and password can be in any module. */

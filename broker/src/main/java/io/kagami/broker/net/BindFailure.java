@@ -1,20 +1,22 @@
 package io.kagami.broker.net;
 
-/** Why an address could not be listened on, in words: the native transport tells a number only. */
+import io.kagami.protocol.Causes;
+import io.netty.channel.unix.Errors.NativeIoException;
+
+/** Explains why an address cannot be bound. Only the native transport reports an error number, which is Linux's. */
 public final class BindFailure {
+    private static final int EACCES = 13;
+    private static final int EADDRINUSE = 98;
+    private static final int EADDRNOTAVAIL = 99;
+
     private BindFailure() {}
 
     public static String text(Throwable cause) {
-        String told = String.valueOf(cause.getMessage());
-        if (told.contains("-98") || told.contains("Address already in use")) {
-            return "the port is in use by another process; stop that one, or choose another port";
-        }
-        if (told.contains("-99") || told.contains("Cannot assign requested address")) {
-            return "this machine has no such address";
-        }
-        if (told.contains("-13") || told.contains("Permission denied")) {
-            return "this user may not listen on that port";
-        }
-        return told;
+        return switch (cause instanceof NativeIoException failure ? -failure.expectedErr() : 0) {
+            case EADDRINUSE -> "the port is in use by another process; stop that one, or choose another port";
+            case EADDRNOTAVAIL -> "this machine has no such address";
+            case EACCES -> "this user may not listen on that port";
+            default -> Causes.rootMessage(cause) + "; check the address, and whether the port is in use or privileged";
+        };
     }
 }

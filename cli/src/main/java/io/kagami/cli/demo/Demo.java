@@ -269,9 +269,7 @@ public final class Demo implements AutoCloseable {
     private void print(Table table, List<MirrorFinding> problems) {
         boolean heading = true;
         for (String line : table.lines()) {
-            String coloured = line.endsWith("yes")
-                    ? line.substring(0, line.length() - 3) + screen.green("yes")
-                    : line.endsWith("NO") ? screen.red(line) : line;
+            String coloured = problems.isEmpty() ? screen.green(line) : line;
             steps.print("  " + (heading ? screen.bold(line) : coloured));
             heading = false;
         }

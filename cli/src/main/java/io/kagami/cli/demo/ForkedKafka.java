@@ -104,12 +104,13 @@ public final class ForkedKafka implements AutoCloseable {
         ForkedKafka kafka = new ForkedKafka(options, classPath);
         Random random = new Random();
         for (int attempt = 1; ; attempt++) {
+            List<Integer> ports = FreePorts.find(2 * options.brokers() + 1, random);
             try {
-                kafka.startOn(FreePorts.find(2 * options.brokers() + 1, random));
+                kafka.startOn(ports);
                 return kafka;
-            } catch (PortTaken e) {
+            } catch (DemoFailed e) {
                 kafka.close();
-                if (attempt == START_ATTEMPTS) {
+                if (attempt == START_ATTEMPTS || ports.stream().allMatch(FreePorts::isFree)) {
                     throw e;
                 }
                 LOG.info("a port was taken while Kafka {} started, trying others", options.version());
@@ -322,9 +323,6 @@ public final class ForkedKafka implements AutoCloseable {
         String name = "Kafka " + options.version() + ", " + what;
         if (!child.alive()) {
             String tail = ChildJvm.tail(child.log(), 40);
-            if (tail.contains("Address already in use") || tail.contains("BindException")) {
-                throw new PortTaken(name + ": a port is already in use\n" + tail);
-            }
             throw new DemoFailed(name + " exited during startup; last lines of " + child.log() + ":\n" + tail);
         }
         if (System.nanoTime() - deadlineNanos > 0) {
@@ -347,14 +345,6 @@ public final class ForkedKafka implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new DemoFailed("Interrupted while waiting for Kafka", e);
-        }
-    }
-
-    private static final class PortTaken extends DemoFailed {
-        private static final long serialVersionUID = 1L;
-
-        PortTaken(String message) {
-            super(message);
         }
     }
 }

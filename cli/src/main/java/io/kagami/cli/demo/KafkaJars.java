@@ -12,9 +12,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 
 /**
@@ -29,6 +33,7 @@ public final class KafkaJars {
     private static final String GOAL = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath";
 
     private static final long TIMEOUT_MINUTES = 15;
+    private static final Pattern JAR_URL = Pattern.compile("://\\S+/([\\w.-]+\\.jar)");
 
     private KafkaJars() {}
 
@@ -153,19 +158,15 @@ public final class KafkaJars {
 
     private static void follow(Process process, Path log, String version, Consumer<String> progress)
             throws IOException {
-        int files = 0;
+        Set<String> jars = new HashSet<>();
         try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8);
                 BufferedWriter out = Files.newBufferedWriter(log, StandardCharsets.UTF_8)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 out.write(line);
                 out.newLine();
-                // The line ends with the size and the rate, such as "(1 kB at 20 kB/s)".
-                int size = line.lastIndexOf(" (");
-                int slash = line.lastIndexOf('/', size < 0 ? line.length() : size);
-                if (line.contains("Downloaded from") && slash > 0) {
-                    files++;
-                    progress.accept(
-                            "jars of Apache Kafka " + version + ": " + files + " files, " + line.substring(slash + 1));
+                Matcher jar = JAR_URL.matcher(line);
+                if (jar.find() && jars.add(jar.group(1))) {
+                    progress.accept("jars of Apache Kafka " + version + ": " + jars.size() + " files, " + jar.group(1));
                 }
             }
         }

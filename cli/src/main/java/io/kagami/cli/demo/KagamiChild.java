@@ -95,8 +95,10 @@ final class KagamiChild implements AutoCloseable {
         return process.alive();
     }
 
+    /** Call after the process has ended. */
     boolean portWasTaken() {
-        return ChildJvm.tail(process.log(), 40).contains("Address already in use");
+        return !IntStream.of(ports.broker(), ports.controller(), ports.metrics())
+                .allMatch(FreePorts::isFree);
     }
 
     String logTail() {

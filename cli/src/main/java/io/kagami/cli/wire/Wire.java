@@ -167,10 +167,8 @@ public final class Wire implements AutoCloseable {
             if (cause instanceof AnswerLost) {
                 throw new Unanswered("No response from the cluster at " + address + ": " + reason + ".", cause);
             }
-            String hint = cause instanceof ConnectionClosed
-                            && option != null
-                            && reason.matches("(?s).*(cannot connect|cannot resolve|refused|timed out).*")
-                    ? ". To connect to a different broker, use " + option + " HOST:PORT."
+            String hint = cause instanceof ConnectionClosed && option != null
+                    ? ". The option " + option + " HOST:PORT selects the cluster."
                     : "";
             throw new Refused("No response from the cluster at " + address + ": " + reason + hint, cause);
         } catch (TimeoutException e) {

@@ -6,10 +6,12 @@ import io.kagami.protocol.security.ChannelSecurity;
 import io.kagami.protocol.security.SecurityFault;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.handler.ssl.NotSslRecordException;
+import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
+import java.util.List;
 import java.util.Locale;
 import javax.net.ssl.SSLException;
 
@@ -34,11 +36,12 @@ final class ConnectionFaults {
         if (Causes.find(error, ConnectTimeoutException.class).isPresent()) {
             return "cannot connect: timed out; " + TIMEOUT_REMEDY;
         }
-        return "cannot connect: "
-                + (message.contains("refused")
-                        ? "connection refused; check that the broker is running, and "
-                        : message + "; check the network and ")
-                + origin;
+        if (Causes.find(error, NoRouteToHostException.class).isPresent()) {
+            return "cannot connect: no route to the host; check the network and " + origin;
+        }
+        // The native transport puts the name of its system call before the operating system's text.
+        return "cannot connect: " + message.replaceFirst(".*\\): ", "").toLowerCase(Locale.ROOT)
+                + "; check that the broker is running and reachable, and " + origin;
     }
 
     /** For a failed TLS handshake. */
@@ -51,29 +54,24 @@ final class ConnectionFaults {
             return "the broker's certificate is not valid yet (" + message + "); check this machine's clock";
         }
         if (Causes.find(error, CertificateException.class).isPresent()) {
-            return message.startsWith("No subject alternative") || message.startsWith("No name matching")
+            // Only the JDK's host name check throws the base class without a cause.
+            List<Throwable> causes = Causes.chain(error);
+            return causes.get(causes.size() - 1).getClass() == CertificateException.class
                     ? "the broker's certificate does not match the host name " + node.host() + " (" + message
                             + "); connect by a name in the certificate, or reissue the certificate"
                     : "the broker's certificate is not trusted (" + message
                             + "); add its CA to ssl.truststore.location or ssl.truststore.certificates";
-        }
-        if (message.contains("KEY_VALUES_MISMATCH")) {
-            return "the private key does not belong to the client certificate; check " + CLIENT_CERTIFICATE;
-        }
-        if (message.toLowerCase(Locale.ROOT).matches(".*(certificate|unknown_ca).*")) {
-            return "the broker requires a valid client certificate (" + message + "); set " + CLIENT_CERTIFICATE
-                    + " to one that it trusts and that has not expired";
         }
         if (Causes.find(error, SSLException.class)
                 .filter(cause -> !(cause instanceof NotSslRecordException))
                 .isEmpty()) {
             return "the peer did not complete a TLS handshake; if the listener does not use TLS, set security.protocol to PLAINTEXT or SASL_PLAINTEXT";
         }
-        return "the TLS handshake failed (" + message
-                + "); check ssl.enabled.protocols, ssl.cipher.suites and the client certificate"
-                + (message.contains("HANDSHAKE_FAILURE")
-                        ? "; for an Ed25519 broker certificate, set ssl.provider=SunJSSE"
-                        : "");
+        // Neither TLS provider exposes the code of an alert.
+        return "the TLS handshake failed (" + message + "); if the broker requires a client certificate, set "
+                + CLIENT_CERTIFICATE
+                + " to a valid one that it trusts, with the matching key; otherwise check ssl.enabled.protocols and"
+                + " ssl.cipher.suites, or set ssl.provider=SunJSSE for an Ed25519 broker certificate";
     }
 
     /**

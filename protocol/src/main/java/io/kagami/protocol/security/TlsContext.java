@@ -14,12 +14,14 @@ import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
 import java.security.Security;
 import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
 import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
 
@@ -84,9 +86,10 @@ final class TlsContext {
         return expiry;
     }
 
-    /** BoringSSL offers fewer algorithms than the JDK, for example no Ed25519. If a broker shares none with it, later connections use the JDK. */
+    /** BoringSSL offers fewer algorithms than the JDK, for example no Ed25519. After a broker has rejected a handshake, later connections use the JDK. */
     void handshakeFailed(Throwable error) {
-        if (Causes.rootMessage(error).contains("HANDSHAKE_FAILURE")) {
+        if (Causes.find(error, SSLHandshakeException.class).isPresent()
+                && Causes.find(error, CertificateException.class).isEmpty()) {
             boringSslRejected = true;
         }
     }

@@ -67,10 +67,9 @@ public final class ReservedDisk implements Disk {
         }
     }
 
-    /** Whether the operation may be tried once more. */
-    private boolean giveUp(IOException e) throws IOException {
-        boolean full = String.valueOf(e.getMessage()).contains("No space left");
-        if (!full || !reserved) {
+    /** Whether a failed operation may be retried. The JDK reports no error number, so the free space tells a full disk from a broken one. */
+    private boolean giveUp() throws IOException {
+        if (!reserved || freeBytes.getAsLong() >= RESERVE_BYTES) {
             return false;
         }
         reserved = false;
@@ -98,7 +97,7 @@ public final class ReservedDisk implements Disk {
         try {
             return new Guarded(disk.create(name));
         } catch (IOException e) {
-            if (giveUp(e)) {
+            if (giveUp()) {
                 return new Guarded(disk.create(name));
             }
             throw e;
@@ -147,7 +146,7 @@ public final class ReservedDisk implements Disk {
             try {
                 file.write(bytes);
             } catch (IOException e) {
-                if (!giveUp(e)) {
+                if (!giveUp()) {
                     throw e;
                 }
                 file.write(bytes); // what has not been written yet

@@ -109,4 +109,12 @@ class ReservedDiskTest {
         new ReservedDisk(small, small::free).create("log");
         assertThat(small.sizes).containsOnlyKeys("log");
     }
+
+    @Test
+    void aFailedWriteOnADiskWithFreeSpaceIsNotRetried() throws IOException {
+        SmallDisk broken = new SmallDisk(ReservedDisk.RESERVE_BYTES);
+        Disk.OutFile log = new ReservedDisk(broken, () -> 100L * MIB).create("log");
+        assertThatThrownBy(() -> log.write(ByteBuffer.allocate(1))).isInstanceOf(IOException.class);
+        assertThat(broken.sizes).containsEntry("log", 0).containsKey(ReservedDisk.RESERVE);
+    }
 }
