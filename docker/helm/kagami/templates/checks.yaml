@@ -18,6 +18,11 @@
 {{- if and .external.addresses (ne (len .external.addresses) (int .replicas)) -}}
   {{- $faults = append $faults (printf "external.addresses has %d entries. List one for each of the %d replicas." (len .external.addresses) (int .replicas)) -}}
 {{- end -}}
+{{- $nodePorts := list -}}
+{{- range .external.addresses }}{{ $nodePorts = append $nodePorts (int .port) }}{{ end -}}
+{{- if and (eq .external.type "NodePort") (ne (len (uniq $nodePorts)) (len $nodePorts)) -}}
+  {{- $faults = append $faults "external.addresses has the same port twice. With external.type=NodePort, give each pod its own." -}}
+{{- end -}}
 {{- if ne (len (uniq (values .ports | toStrings))) (len .ports) -}}
   {{- $faults = append $faults "ports has the same number twice. Give each listener its own." -}}
 {{- end -}}
@@ -25,6 +30,12 @@
 {{- range $key, $value := .config -}}
   {{- if and (kindIs "float64" $value) (ge (float64 $value) 9007199254740992.0) -}}
     {{- $faults = append $faults (printf "config sets %s to a number that Helm would round. Put it in quotes." $key) -}}
+  {{- end -}}
+  {{- $literal := regexReplaceAll `\$\{[^}]+\}` (toString $value) "" -}}
+  {{- $secretKey := and (regexMatch `\.(password|passphrase|secret|keystore\.key)$` $key) (trim $literal) -}}
+  {{- $secretOption := and (hasSuffix "sasl.jaas.config" $key) (regexMatch `(?i)(password|secret|\buser_[^\s=]+)\s*=(\s*"[^"]|\s*'[^']|[^"'\s;])` $literal) -}}
+  {{- if or $secretKey $secretOption -}}
+    {{- $faults = append $faults (printf "config has a secret in %s, which a ConfigMap would expose. Pass it from a Secret with extraEnv, and write ${env:NAME}." $key) -}}
   {{- end -}}
   {{- if or (hasKey $fixed $key) (has $key (list "broker.id" "log.dir")) -}}
     {{- $faults = append $faults (printf "config sets %s, which the chart derives from its other values. Remove it from config." $key) -}}

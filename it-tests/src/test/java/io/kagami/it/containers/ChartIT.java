@@ -69,6 +69,27 @@ class ChartIT {
     }
 
     @Test
+    void onlyNodePortsMustDiffer() {
+        String values = EVERYTHING + ",external.addresses[2].port=30000";
+        assertThat(Chart.template(values).err()).contains("external.addresses");
+        Chart.template(values + ",external.type=LoadBalancer").ok();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ssl.key.password, %s",
+        "listener.name.client.plain.sasl.jaas.config, a.B required user_app=\"%s\";",
+        "sasl.jaas.config, a.B required password=\"%s\" username=\"u\";"
+    })
+    void aSecretInConfigMustBeAReference(String key, String value) {
+        String values = Chart.SECURED + ",config." + key.replace(".", "\\.") + "=" + value;
+        assertThat(Chart.template(values.formatted("canary")).err())
+                .contains(key)
+                .doesNotContain("canary");
+        assertThat(Chart.template(values.formatted("${env:P}")).ok().out()).contains(value.formatted("${env:P}"));
+    }
+
+    @Test
     void aNumberThatHelmWouldRoundNeedsQuotes(@TempDir Path dir) throws IOException {
         Path file = dir.resolve("values.yaml");
         List<String> render =
