@@ -57,7 +57,9 @@ public final class ImageConfig {
         if (!variables.withoutEffect().isEmpty()) {
             warnings.accept("These variables have no effect in this image: "
                     + ConfigText.escape(String.join(", ", variables.withoutEffect()))
-                    + ". For the JVM and logging, see KAGAMI_JVM_OPTS and KAGAMI_LOGBACK");
+                    + (variables.matching(ImageVariables.JVM_OR_LOGGING).isEmpty()
+                            ? ""
+                            : ". For the JVM and logging, see KAGAMI_JVM_OPTS and KAGAMI_LOGBACK"));
         }
         List<Path> bitnamiDirectories = List.of(
                 variables

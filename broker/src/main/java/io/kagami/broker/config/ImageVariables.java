@@ -56,9 +56,12 @@ final class ImageVariables {
 
     private static final Set<String> NOT_FOR_THE_BROKER = Set.of("KAFKA_HEAP_OPTS", "KAFKA_OPTS", "KAFKA_VERSION");
 
-    /** They configure JMX, Log4j, the format step or the client files of the other images. */
-    private static final Pattern WITHOUT_EFFECT = Pattern.compile("KAFKA_((JMX|LOG4J|TOOLS_LOG4J)_.*"
-            + "|GC_LOG_OPTS|JVM_(PERFORMANCE_)?OPTS|HOME|DATA_DIRS|ENABLE_KRAFT|KRAFT_VERSION|SKIP_KRAFT_STORAGE_INIT"
+    static final Pattern JVM_OR_LOGGING =
+            Pattern.compile("KAFKA_((JMX|LOG4J|TOOLS_LOG4J)_.*|GC_LOG_OPTS|JVM_(PERFORMANCE_)?OPTS)");
+
+    /** They configure the JVM, Log4j, the format step or the client files of the other images. */
+    private static final Pattern WITHOUT_EFFECT = Pattern.compile(JVM_OR_LOGGING
+            + "|KAFKA_(HOME|DATA_DIRS|ENABLE_KRAFT|KRAFT_VERSION|SKIP_KRAFT_STORAGE_INIT"
             + "|CLIENT_(LISTENER|LISTENER_NAME|SASL_MECHANISMS?)|CFG_MAX_(REQUEST_SIZE|PARTITION_FETCH_BYTES))");
 
     /** Kubernetes sets these in every pod of a namespace that has a service named kafka or kafka-something. */

@@ -321,4 +321,12 @@ class ImageConfigTest {
                         .contains("server.properties:1")
                         .doesNotContain("KAFKA_"));
     }
+
+    @Test
+    void onlyAnUnusedJvmVariablePointsToTheJvmOptions() throws IOException {
+        load("KAFKA_KRAFT_VERSION=1");
+        assertThat(warnings).last().asString().contains("KAFKA_KRAFT_VERSION").doesNotContain("KAGAMI_JVM_OPTS");
+        load("KAFKA_JMX_PORT=1");
+        assertThat(warnings).last().asString().contains("KAFKA_JMX_PORT", "KAGAMI_JVM_OPTS");
+    }
 }
