@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
@@ -44,9 +45,11 @@ public final class KagamiProcess implements AutoCloseable {
     /** Halves the CPU time of a start; the benchmark and the demo run the launcher's own choice. */
     private static final String FIRST_COMPILER = "-XX:TieredStopAtLevel=1 ";
 
-    /** Tracks every buffer, but does not record a stack trace for each read and write. */
-    private static final String LEAK_DETECTION =
-            "-Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true ";
+    /** The settings that the build gives to the test's own JVM. */
+    private static final String LEAK_DETECTION = System.getProperties().stringPropertyNames().stream()
+            .filter(name -> name.startsWith("io.netty.leakDetection."))
+            .map(name -> "-D" + name + "=" + System.getProperty(name) + " ")
+            .collect(Collectors.joining());
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
