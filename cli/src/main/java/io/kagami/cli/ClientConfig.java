@@ -4,6 +4,7 @@ import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.config.ClientFile;
 import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.config.KeyReview;
+import io.kagami.protocol.config.PropertiesSyntax;
 import io.kagami.protocol.config.TextFile;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityFault;
@@ -40,7 +41,8 @@ public final class ClientConfig {
         }
         Set<String> known = SecurityKeys.names();
         known.addAll(List.of("bootstrap.servers", "client.id", REQUEST_TIMEOUT));
-        ClientFile client = new ClientFile(TextFile.read(file), file.toString(), Map.of(), false);
+        ClientFile client =
+                new ClientFile(PropertiesSyntax.ofClient(TextFile.read(file), file.toString()), Map.of(), false);
         client.warnings().forEach(warning -> warnings.println("Warning: " + warning));
         KeyReview keys = KeyReview.ofClient(client.values(), known);
         List<String> problems = new ArrayList<>(client.errors());

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.config.ConfigText;
-import io.kagami.protocol.config.MirrorMakerFile.Setting;
+import io.kagami.protocol.config.PropertiesSyntax;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -17,9 +17,9 @@ import java.util.Map;
 final class ConnectorJson {
     private ConnectorJson() {}
 
-    static Map<String, Setting> settings(String text, Path file) {
+    static Map<String, PropertiesSyntax.Entry> settings(String text, Path file) {
         String name = ConfigText.escape(file.toString());
-        Map<String, Setting> settings = new LinkedHashMap<>();
+        Map<String, PropertiesSyntax.Entry> settings = new LinkedHashMap<>();
         try (JsonParser parser = new JsonFactory().createParser(text)) {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 String key = parser.currentName();
@@ -27,7 +27,8 @@ final class ConnectorJson {
                     parser.skipChildren();
                 } else if (token.isScalarValue() && token != JsonToken.VALUE_NULL && key != null) {
                     String where = name + ":" + parser.currentTokenLocation().getLineNr();
-                    settings.put(key, new Setting(parser.getText().strip(), where));
+                    settings.put(
+                            key, new PropertiesSyntax.Entry(parser.getText().strip(), where));
                 }
             }
         } catch (JsonProcessingException e) {

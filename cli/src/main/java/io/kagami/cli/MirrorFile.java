@@ -4,14 +4,16 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.config.ClientFile;
+import io.kagami.protocol.config.KeyReview;
 import io.kagami.protocol.config.MirrorMakerFile;
+import io.kagami.protocol.config.PropertiesSyntax;
 import io.kagami.protocol.config.TextFile;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -20,8 +22,9 @@ final class MirrorFile {
     private final ClientFile file;
     private final boolean brokerPaths;
 
-    private MirrorFile(ClientFile file, boolean brokerPaths) {
-        this.file = file;
+    private MirrorFile(PropertiesSyntax syntax, Map<String, String> options, boolean brokerPaths, Screen screen) {
+        file = new ClientFile(syntax, options, brokerPaths);
+        file.warnings().forEach(warning -> screen.err().println("Warning: " + warning));
         this.brokerPaths = brokerPaths;
     }
 
@@ -30,7 +33,9 @@ final class MirrorFile {
      * @param options the pairs of {@code --add-config}
      */
     static MirrorFile read(Path path, Map<String, String> options, boolean brokerPaths, Screen screen) {
-        return parse(path == null ? "" : TextFile.read(path), path, options, brokerPaths, screen);
+        String text = path == null ? "" : TextFile.read(path);
+        return new MirrorFile(
+                PropertiesSyntax.ofClient(text, Objects.toString(path, "")), options, brokerPaths, screen);
     }
 
     /**
@@ -41,30 +46,24 @@ final class MirrorFile {
      */
     static MirrorFile readNew(Path path, String mirror, boolean brokerPaths, Screen screen, PrintWriter equivalent) {
         if (path == null) {
-            return parse("", null, Map.of(), brokerPaths, screen);
+            return read(null, Map.of(), brokerPaths, screen);
         }
         String text = TextFile.read(path);
-        boolean json = text.stripLeading().startsWith("{");
-        Optional<MirrorMakerFile> mirrorMaker = MirrorMakerFile.of(
-                path, json ? ConnectorJson.settings(text, path) : MirrorMakerFile.settings(text, path), mirror);
-        if (mirrorMaker.isPresent()) {
-            mirrorMaker.get().mirrorFile().forEach(equivalent::println);
-            List<String> problems = new ArrayList<>(mirrorMaker.get().errors());
-            problems.add(
-                    "The equivalent mirror file was printed. Save and review it, and pass it with --mirror-config.");
-            throw new Invalid(problems);
-        }
-        if (json) {
+        if (text.stripLeading().startsWith("{")) {
+            MirrorMakerFile.of(path, ConnectorJson.settings(text, path), mirror)
+                    .ifPresent(file -> refuse(file, equivalent));
             throw new Refused(path + " is JSON, but not a MirrorMaker 2 connector; write a properties file");
         }
-        return parse(text, path, Map.of(), brokerPaths, screen);
+        PropertiesSyntax syntax = PropertiesSyntax.ofClient(text, path.toString());
+        MirrorMakerFile.of(path, syntax.validEntries(), mirror).ifPresent(file -> refuse(file, equivalent));
+        return new MirrorFile(syntax, Map.of(), brokerPaths, screen);
     }
 
-    private static MirrorFile parse(
-            String text, Path path, Map<String, String> options, boolean brokerPaths, Screen screen) {
-        ClientFile file = new ClientFile(text, path == null ? "" : path.toString(), options, brokerPaths);
-        file.warnings().forEach(warning -> screen.err().println("Warning: " + warning));
-        return new MirrorFile(file, brokerPaths);
+    private static void refuse(MirrorMakerFile file, PrintWriter equivalent) {
+        file.mirrorFile().forEach(equivalent::println);
+        List<String> problems = new ArrayList<>(file.errors());
+        problems.add("The equivalent mirror file was printed. Save and review it, and pass it with --mirror-config.");
+        throw new Invalid(problems);
     }
 
     boolean isEmpty() {
@@ -81,6 +80,8 @@ final class MirrorFile {
         Map<String, String> configs =
                 brokerPaths ? new TreeMap<>(file.values()) : StoreUpload.inline(file.values(), problems::add);
         if (!problems.isEmpty()) {
+            // The broker will not see this file, and a mistyped key may be the cause.
+            problems.addAll(KeyReview.ofSecurityKeys(configs).errors());
             throw new Invalid(file.locate(problems));
         }
         return configs;

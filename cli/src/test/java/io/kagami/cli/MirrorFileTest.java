@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.config.MirrorMakerFile;
 import io.kagami.protocol.config.PropertiesFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -153,5 +154,33 @@ class MirrorFileTest {
         refuse("mirrors --list --command-config", "request.timeout.ms=0\nsasl.password=canary\nclient.idd=1");
         assertThat(shell.err().lines().skip(1).map(line -> line.split(" ")[0]))
                 .containsExactly(dir + "/f:1:", dir + "/f:2:", dir + "/f:3:");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--list --command-config", "--create --mirror m --source k:1 --mirror-config"})
+    void aMistypedKeyIsReportedWithTheErrorThatItCauses(String command) throws IOException {
+        refuse("mirrors " + command, "sasl.username=u\nsasl.pasword=canary");
+        assertThat(shell.err().lines().skip(1))
+                .satisfiesExactly(
+                        line -> assertThat(line).startsWith(dir + "/f:1:"),
+                        line -> assertThat(line).startsWith(dir + "/f:2:").contains("sasl.password"));
+    }
+
+    @Test
+    void theErrorsOfTheLoginAndOfAStoreAreReportedTogether() throws IOException {
+        refuse(
+                "mirrors --list --command-config",
+                "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nssl.truststore.certificates=none");
+        assertThat(shell.err()).contains("sasl.jaas.config", dir + "/f:3:");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"topics", "groups"})
+    void theExclusionsThatAConversionAddsAreStandard(String kind) throws IOException {
+        String added = printed("m", "clusters=a,b\nreplication.policy.class=IdentityReplicationPolicy")
+                .get(kind + ".exclude");
+        assertThat(added.split(","))
+                .allMatch(pattern -> MirrorMakerFile.isStandardExclusion(kind + ".exclude", pattern))
+                .noneMatch(pattern -> MirrorMakerFile.isStandardExclusion(kind + ".include", pattern));
     }
 }

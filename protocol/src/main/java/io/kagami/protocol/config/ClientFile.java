@@ -29,9 +29,9 @@ public final class ClientFile {
      * @param brokerPaths whether the paths of stores are on the broker, so that they cannot be read here
      * @throws InvalidConfig for wrong syntax and unresolved references
      */
-    public ClientFile(String text, String name, Map<String, String> options, boolean brokerPaths) {
-        this.name = ConfigText.escape(name);
-        PropertiesFile file = PropertiesFile.parse(Librdkafka.escapeCredentials(text, name, warnings), name);
+    public ClientFile(PropertiesSyntax syntax, Map<String, String> options, boolean brokerPaths) {
+        name = syntax.name;
+        PropertiesFile file = PropertiesFile.of(syntax);
         Map<String, String> written = new LinkedHashMap<>(file.values());
         written.keySet().forEach(key -> origins.put(key, file.where(key)));
         written.putAll(options);

@@ -1,5 +1,6 @@
 package io.kagami.protocol.config;
 
+import io.kagami.protocol.security.SecurityKeys;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -18,6 +19,13 @@ import java.util.function.UnaryOperator;
 public record KeyReview(Map<String, String> accepted, List<String> errors, List<String> warnings) {
     public static KeyReview ofClient(Map<String, String> configs, Set<String> known) {
         return review(configs, known, key -> refusal(key, known, "client"));
+    }
+
+    /** Reviews only the keys for TLS and SASL, which are the same for clients and mirrors. */
+    public static KeyReview ofSecurityKeys(Map<String, String> configs) {
+        Map<String, String> security = new LinkedHashMap<>(configs);
+        security.keySet().removeIf(key -> !ClientKeys.concernsSecurity(key));
+        return ofClient(security, SecurityKeys.names());
     }
 
     public static KeyReview ofMirror(Map<String, String> configs, Set<String> known) {
@@ -71,6 +79,7 @@ public record KeyReview(Map<String, String> accepted, List<String> errors, List<
         }
         String bare = key.replaceFirst("^(consumer|producer|admin)\\.", "");
         return Spelling.closest(bare, known)
+                .or(() -> Spelling.closest(bare, ClientKeys.LIBRDKAFKA))
                 .or(() -> Spelling.closest(bare, ClientKeys.HARMLESS))
                 .map(closest -> unknown + "did you mean " + closest + "?")
                 .orElse(

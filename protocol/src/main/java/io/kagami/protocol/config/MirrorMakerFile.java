@@ -1,5 +1,6 @@
 package io.kagami.protocol.config;
 
+import io.kagami.protocol.PatternList;
 import io.kagami.protocol.security.SecurityKeys;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,13 +14,12 @@ import java.util.stream.Collectors;
 
 /** A MirrorMaker 2 file, of the dedicated mode or of a connector, and the mirror file that corresponds to one of its flows. */
 public final class MirrorMakerFile {
-    /** A value as it is written, and its {@code file:line}. */
-    public record Setting(String value, String where) {}
-
     private static final String INCLUDE = "topics.include";
     private static final String EXCLUDE = "topics.exclude";
     private static final String GROUPS_EXCLUDE = "groups.exclude";
     private static final String POLICY = "replication.policy.";
+    private static final String REPLICA_TOPICS = ".*\\.replica";
+    private static final String TOOL_GROUPS = "console-consumer-.*,connect-.*,__.*";
 
     /** MirrorMaker never copies these, whatever its filters are. */
     private static final String INTERNAL_TOPICS = "__.*,mm2.*\\.internal,.*\\.checkpoints\\.internal";
@@ -70,12 +70,11 @@ public final class MirrorMakerFile {
         }
     }
 
-    /** The entries of a properties file, without resolving references. Empty if its syntax is wrong. */
-    public static Map<String, Setting> settings(String text, Path file) {
-        PropertiesSyntax syntax = new PropertiesSyntax(text, ConfigText.escape(file.toString()));
-        Map<String, Setting> settings = new LinkedHashMap<>();
-        syntax.entries().forEach((key, entry) -> settings.put(key, new Setting(entry.value(), entry.where())));
-        return syntax.errors().isEmpty() ? settings : Map.of();
+    /** Whether a pattern is one of MirrorMaker's standard exclusions, which match nothing on most clusters. */
+    public static boolean isStandardExclusion(String key, String pattern) {
+        String standard = Map.of(EXCLUDE, REPLICA_TOPICS + "," + INTERNAL_TOPICS, GROUPS_EXCLUDE, TOOL_GROUPS)
+                .getOrDefault(key, "");
+        return PatternList.split(standard).contains(pattern);
     }
 
     /**
@@ -83,7 +82,7 @@ public final class MirrorMakerFile {
      *
      * @param mirror selects among several flows, by {@code SOURCE} or {@code SOURCE-TARGET}; otherwise the first is taken
      */
-    public static Optional<MirrorMakerFile> of(Path file, Map<String, Setting> settings, String mirror) {
+    public static Optional<MirrorMakerFile> of(Path file, Map<String, PropertiesSyntax.Entry> settings, String mirror) {
         Map<String, String> configs = new LinkedHashMap<>();
         settings.forEach((key, setting) -> configs.put(key, setting.value()));
         List<MirrorMakerFlow> flows = MirrorMakerFlow.of(configs);
@@ -180,8 +179,8 @@ public final class MirrorMakerFile {
     /** Writes out the defaults of MirrorMaker that differ from a mirror's. */
     private void applyDefaults() {
         mirror.putIfAbsent(INCLUDE, ".*");
-        mirror.putIfAbsent(EXCLUDE, ".*\\.replica");
-        mirror.putIfAbsent(GROUPS_EXCLUDE, "console-consumer-.*,connect-.*,__.*");
+        mirror.putIfAbsent(EXCLUDE, REPLICA_TOPICS);
+        mirror.putIfAbsent(GROUPS_EXCLUDE, TOOL_GROUPS);
         for (String key : List.of(INCLUDE, EXCLUDE, "groups.include", GROUPS_EXCLUDE)) {
             if (NOT_RE2.matcher(mirror.getOrDefault(key, "")).find()) {
                 String include = key.replace("exclude", "include");

@@ -30,13 +30,11 @@ public final class PropertiesFile {
     private final List<String> errors;
 
     private PropertiesFile(
-            String text,
-            String name,
+            PropertiesSyntax syntax,
             Map<String, String> overrides,
             UnaryOperator<String> originOf,
             BiPredicate<String, String> literal) {
-        this.name = ConfigText.escape(name);
-        PropertiesSyntax syntax = new PropertiesSyntax(text, this.name);
+        name = syntax.name;
         warnings = new ArrayList<>(syntax.warnings());
         syntax.entries().forEach((key, entry) -> {
             written.put(key, entry.value());
@@ -101,7 +99,8 @@ public final class PropertiesFile {
             Map<String, String> overrides,
             UnaryOperator<String> originOf,
             BiPredicate<String, String> literal) {
-        return new PropertiesFile(TextFile.read(file), file.toString(), overrides, originOf, literal);
+        return new PropertiesFile(
+                new PropertiesSyntax(TextFile.read(file), file.toString()), overrides, originOf, literal);
     }
 
     /**
@@ -128,7 +127,11 @@ public final class PropertiesFile {
 
     /** Reads text as if it were the file {@code name}. */
     public static PropertiesFile parse(String text, String name) {
-        return new PropertiesFile(text, name, Map.of(), key -> OVERRIDE, (key, value) -> false).requireValid();
+        return of(new PropertiesSyntax(text, name));
+    }
+
+    static PropertiesFile of(PropertiesSyntax syntax) {
+        return new PropertiesFile(syntax, Map.of(), key -> OVERRIDE, (key, value) -> false).requireValid();
     }
 
     /**
@@ -137,7 +140,7 @@ public final class PropertiesFile {
      * @throws InvalidConfig with every unresolved reference
      */
     public static Map<String, String> resolve(Map<String, String> configs) {
-        return new PropertiesFile("", "", configs, key -> OVERRIDE, (key, value) -> value == null)
+        return new PropertiesFile(new PropertiesSyntax("", ""), configs, key -> OVERRIDE, (key, value) -> value == null)
                 .requireValid()
                 .values();
     }

@@ -11,9 +11,9 @@ import java.util.Properties;
 import java.util.regex.Pattern;
 
 /** Parses the syntax of {@link Properties}, keeps line numbers, and reports the mistakes that the syntax hides. */
-final class PropertiesSyntax {
+public final class PropertiesSyntax {
     /** A value before config providers are resolved, and its {@code file:line}. */
-    record Entry(String value, String where) {}
+    public record Entry(String value, String where) {}
 
     private static final Pattern ESCAPE = Pattern.compile("\\\\(.)", Pattern.DOTALL);
     private static final String INTENDED_ESCAPES = "tnrfu\\=:#!\"' \n";
@@ -22,11 +22,15 @@ final class PropertiesSyntax {
     private static final String CONTINUE =
             "If a value spans several lines, end each but the last with a backslash, with no space after it.";
 
+    /** The name of the file, escaped. */
+    final String name;
+
     private final Map<String, Entry> entries = new LinkedHashMap<>();
     private final List<String> errors = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
 
-    PropertiesSyntax(String text, String name) {
+    PropertiesSyntax(String text, String file) {
+        name = ConfigText.escape(file);
         ListIterator<String> lines = text.lines().toList().listIterator();
         while (lines.hasNext()) {
             String line = lines.next().stripLeading();
@@ -49,6 +53,19 @@ final class PropertiesSyntax {
             }
         }
         entries.forEach(this::checkJaas);
+    }
+
+    /** Parses a client or mirror file, which may have librdkafka's syntax for credentials. */
+    public static PropertiesSyntax ofClient(String text, String file) {
+        List<String> warnings = new ArrayList<>();
+        PropertiesSyntax syntax = new PropertiesSyntax(Librdkafka.escapeCredentials(text, file, warnings), file);
+        syntax.warnings.addAll(0, warnings);
+        return syntax;
+    }
+
+    /** Empty after a syntax error, when fragments of a secret may look like keys. */
+    public Map<String, Entry> validEntries() {
+        return errors.isEmpty() ? entries : Map.of();
     }
 
     Map<String, Entry> entries() {

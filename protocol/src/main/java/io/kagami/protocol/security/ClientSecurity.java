@@ -2,6 +2,7 @@ package io.kagami.protocol.security;
 
 import io.kagami.protocol.platform.Tasks;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -88,12 +89,19 @@ public final class ClientSecurity {
     private synchronized Loaded load() {
         if (loaded == null) {
             SecuritySettings settings = new SecuritySettings(configs.get(), policy);
-            loaded = new Loaded(
-                    settings,
-                    settings.tls()
-                            ? new TlsContext(settings, null, listener.get().orElse(null))
-                            : null,
-                    settings.sasl() ? new SaslLogin(settings, InstantSource.system()) : null);
+            TlsContext tls = settings.tls()
+                    ? new TlsContext(settings, null, listener.get().orElse(null))
+                    : null;
+            try {
+                loaded = new Loaded(
+                        settings, tls, settings.sasl() ? new SaslLogin(settings, InstantSource.system()) : null);
+            } catch (SecurityFault e) {
+                List<String> problems = new ArrayList<>(e.problems());
+                if (tls != null) {
+                    SecurityFault.collect(problems, tls::current);
+                }
+                throw new SecurityFault(problems);
+            }
         }
         return loaded;
     }

@@ -27,7 +27,7 @@ class ClientFileTest {
     Path dir;
 
     private static ClientFile file(String... lines) {
-        return new ClientFile(String.join("\n", lines), "f", Map.of(), false);
+        return new ClientFile(PropertiesSyntax.ofClient(String.join("\n", lines), "f"), Map.of(), false);
     }
 
     /** The entry as Kafka's own parser reads it. */
@@ -140,9 +140,9 @@ class ClientFileTest {
     @Test
     void pathsOnTheBrokerAreNotRead() {
         String text = "ssl.ca.location=" + dir + "\nssl.key.location=/b.pem\nssl.certificate.location=/";
-        assertThat(new ClientFile(text + "b.pem", "f", Map.of(), true).values())
+        assertThat(new ClientFile(PropertiesSyntax.ofClient(text + "b.pem", "f"), Map.of(), true).values())
                 .isEqualTo(Map.of("ssl.truststore.location", dir.toString(), "ssl.keystore.location", "/b.pem"));
-        assertThat(new ClientFile(text + "c.pem", "f", Map.of(), true).errors())
+        assertThat(new ClientFile(PropertiesSyntax.ofClient(text + "c.pem", "f"), Map.of(), true).errors())
                 .hasSize(2)
                 .allMatch(error -> error.contains("--broker-paths"));
     }

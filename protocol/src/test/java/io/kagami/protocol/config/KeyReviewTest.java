@@ -40,6 +40,7 @@ class KeyReviewTest {
         "SECURITY_PROTOCOL, did you mean security.protocol?",
         "consumer.security.protocol, did you mean security.protocol?",
         "sasl.password, is a librdkafka key",
+        "sasl.pasword, did you mean sasl.password?",
         "ssl.engine.factory.class, weaken security",
         "acl.filters, use acls.include",
         "A->B.topics, MirrorMaker 2 key; use topics.include",
