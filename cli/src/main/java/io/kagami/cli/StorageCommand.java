@@ -30,7 +30,20 @@ final class StorageCommand implements Runnable {
         throw new ParameterException(spec.commandLine(), "Missing command.");
     }
 
-    /** The help entry of {@code kagami storage adopt}. */
+    /** The help entry of a command that the launcher passes to the broker's classes. */
+    abstract static class LauncherOnly implements Runnable {
+        @Spec
+        private CommandSpec spec;
+
+        @Override
+        public void run() {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "Run this command with the launcher: bin/kagami storage " + spec.name()
+                            + " ... ('storage' must be the first argument)");
+        }
+    }
+
     @Command(
             name = "adopt",
             mixinStandardHelpOptions = true,
@@ -48,7 +61,7 @@ final class StorageCommand implements Runnable {
                 "  kagami storage adopt /var/lib/kafka --config kagami.properties --yes"
             })
     @SuppressWarnings("UnusedVariable") // the fields are there for the help text
-    static final class Adopt implements Runnable {
+    static final class Adopt extends LauncherOnly {
         @Parameters(
                 paramLabel = "DIR",
                 arity = "1..*",
@@ -80,17 +93,6 @@ final class StorageCommand implements Runnable {
 
         @Option(names = "--yes", description = "Perform the import (default: dry run).")
         private boolean yes;
-
-        @Spec
-        private CommandSpec spec;
-
-        @Override
-        public void run() {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "Run the import with the launcher: bin/kagami storage adopt ..."
-                            + " ('storage' must be the first argument)");
-        }
     }
 
     @Command(
@@ -101,7 +103,7 @@ final class StorageCommand implements Runnable {
                     "Store a SCRAM credential while the broker is stopped, for the first admin or after a lost password.",
             footer = {"  kagami storage add-scram --config kagami.properties --user admin"})
     @SuppressWarnings("UnusedVariable") // the fields are there for the help text
-    static final class AddScram implements Runnable {
+    static final class AddScram extends LauncherOnly {
         @Option(
                 names = "--config",
                 paramLabel = "FILE",
@@ -120,15 +122,6 @@ final class StorageCommand implements Runnable {
                 paramLabel = "FILE",
                 description = "File whose first line is the password (default: the terminal or standard input).")
         private Path passwordFile;
-
-        @Spec
-        private CommandSpec spec;
-
-        @Override
-        public void run() {
-            throw new ParameterException(
-                    spec.commandLine(), "Run this command with the launcher: bin/kagami storage add-scram ...");
-        }
     }
 
     @Command(
@@ -144,7 +137,7 @@ final class StorageCommand implements Runnable {
                 "  kagami storage free --config kagami.properties --topic logs --yes"
             })
     @SuppressWarnings("UnusedVariable") // the fields are there for the help text
-    static final class Free implements Runnable {
+    static final class Free extends LauncherOnly {
         @Option(names = "--config", paramLabel = "FILE", description = "Properties file of the node.", required = true)
         private Path config;
 
@@ -153,15 +146,6 @@ final class StorageCommand implements Runnable {
 
         @Option(names = "--yes", description = "Delete the records (default: dry run).")
         private boolean yes;
-
-        @Spec
-        private CommandSpec spec;
-
-        @Override
-        public void run() {
-            throw new ParameterException(
-                    spec.commandLine(), "Run this command with the launcher: bin/kagami storage free ...");
-        }
     }
 
     @Command(
@@ -179,7 +163,7 @@ final class StorageCommand implements Runnable {
                 "  kagami storage recover --config kagami.properties --yes"
             })
     @SuppressWarnings("UnusedVariable") // the fields are there for the help text
-    static final class Recover implements Runnable {
+    static final class Recover extends LauncherOnly {
         @Option(
                 names = "--config",
                 paramLabel = "FILE",
@@ -196,14 +180,5 @@ final class StorageCommand implements Runnable {
 
         @Option(names = "--yes", description = "Perform the recovery (default: dry run).")
         private boolean yes;
-
-        @Spec
-        private CommandSpec spec;
-
-        @Override
-        public void run() {
-            throw new ParameterException(
-                    spec.commandLine(), "Run this command with the launcher: bin/kagami storage recover ...");
-        }
     }
 }

@@ -129,7 +129,8 @@ final class FakePartitions implements ClusterClient {
                 "c",
                 1,
                 Map.of(1, NODE),
-                Map.of(TOPIC, new ClusterMetadata.Topic(TOPIC, Uuid.ZERO_UUID, false, (short) 0, infos))));
+                Map.of(TOPIC, new ClusterMetadata.Topic(TOPIC, Uuid.ZERO_UUID, false, (short) 0, infos)),
+                true));
     }
 
     @Override

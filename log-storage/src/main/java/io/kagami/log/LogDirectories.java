@@ -84,12 +84,6 @@ public final class LogDirectories implements LogDirectory {
      * @throws StorageFault when not one can be opened, with the reason of each
      */
     public static LogDirectories open(
-            List<Path> paths, Function<LogName, LogOptions> options, InstantSource clock, int recoveryThreads) {
-        return open(new FileDisk(), paths, options, clock, recoveryThreads);
-    }
-
-    /** As the other, on this disk. */
-    public static LogDirectories open(
             Disk disk,
             List<Path> paths,
             Function<LogName, LogOptions> options,
@@ -98,7 +92,7 @@ public final class LogDirectories implements LogDirectory {
         return open(disk, new DiskWatch(paths, disk.threads().nanoTime()), paths, options, clock, recoveryThreads);
     }
 
-    /** As the other, on this disk. The watch sees every call to it. */
+    /** As above. The watch sees every call to the disk. */
     public static LogDirectories open(
             Disk disk,
             DiskWatch watch,

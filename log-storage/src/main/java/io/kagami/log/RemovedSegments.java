@@ -177,8 +177,4 @@ final class RemovedSegments {
             LOG.atWarn().addKeyValue("segment", segment.path()).setCause(e).log("Deleted segment could not be closed");
         }
     }
-
-    synchronized int waiting() {
-        return doomed.size() + directories.size();
-    }
 }

@@ -220,7 +220,8 @@ class MissingSegmentsTest {
         Path link = Files.createSymbolicLink(root.resolve("link"), real);
         for (List<Path> paths :
                 List.of(List.of(real, link), List.of(real, real.resolve("sub")), List.of(link.resolve("new"), real))) {
-            assertThatThrownBy(() -> LogDirectories.open(paths, name -> options, InstantSource.system(), 1))
+            assertThatThrownBy(() ->
+                            LogDirectories.open(new FileDisk(), paths, name -> options, InstantSource.system(), 1))
                     .isInstanceOf(StorageFault.class)
                     .hasMessageContaining(paths.get(0).toString())
                     .hasMessageContaining(paths.get(1).toString());

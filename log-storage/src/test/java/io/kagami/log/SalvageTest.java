@@ -218,8 +218,8 @@ class SalvageTest {
     @Test
     void theDirectoryIsFoundAmongSeveral() {
         List<Path> paths = List.of(root.resolve("a"), root.resolve("b"));
-        try (LogDirectories all =
-                LogDirectories.open(paths, name -> OPTIONS, InstantSource.fixed(Instant.ofEpochMilli(0)), 1)) {
+        try (LogDirectories all = LogDirectories.open(
+                new FileDisk(), paths, name -> OPTIONS, InstantSource.fixed(Instant.ofEpochMilli(0)), 1)) {
             for (int i = 0; i < 2; i++) {
                 LogName name = new LogName("t", i);
                 all.create(name, new UUID(1, i), OPTIONS).appendMirrored(two(0));

@@ -142,7 +142,7 @@ class MirrorConfigTest {
 
     @Test
     void aBudgetGrantsWhatIsFreeAndWakesWhoWaits() {
-        FlightBudget budget = new FlightBudget(100);
+        FlightBudget budget = new FlightBudget(100, ByteRate.UNLIMITED);
         budget.join();
         int[] woken = new int[1];
         assertThat(budget.take(10, 60, () -> {})).isEqualTo(50);
@@ -158,7 +158,7 @@ class MirrorConfigTest {
 
     @Test
     void eachConnectionHasItsShareOfTheBudgetHoweverManyThereAre() {
-        FlightBudget budget = new FlightBudget(1000);
+        FlightBudget budget = new FlightBudget(1000, ByteRate.UNLIMITED);
         for (int i = 0; i < 50; i++) {
             budget.join();
         }

@@ -52,7 +52,8 @@ public final class JsonText {
         }
     }
 
-    private static void writeValue(JsonGenerator out, Object value) throws IOException {
+    /** For callers that need another layout. */
+    public static void writeValue(JsonGenerator out, Object value) throws IOException {
         if (value instanceof Map<?, ?> map) {
             out.writeStartObject();
             for (Map.Entry<?, ?> entry : map.entrySet()) {

@@ -66,7 +66,18 @@ final class LogFinder {
                 String why = whyNone(file);
                 if (why != null) {
                     found.add(new SourceLog(
-                            child.toString(), null, 0, Uuid.ZERO_UUID, node, bytes(child), -1, -1, 0, 0, why));
+                            child.toString(),
+                            null,
+                            0,
+                            Uuid.ZERO_UUID,
+                            node,
+                            bytes(child),
+                            -1,
+                            -1,
+                            0,
+                            0,
+                            why,
+                            List.of()));
                 }
             }
         }

@@ -33,23 +33,11 @@ public interface Cluster extends AutoCloseable {
      */
     void prepare(BiConsumer<ClusterImage, ClusterImage> first);
 
-    /** The term of the metadata log. */
-    int metadataEpoch();
-
     /** Called on the metadata loop with the image before and after, for every applied change, and once at registration with an empty image before.
      * One call can cover any number of records: a topic may have been deleted and created again, or a leadership lost and regained. */
     void listen(BiConsumer<ClusterImage, ClusterImage> listener);
 
-    /** Creates a topic with one replica. A zero id asks for a fresh one; a null mirror makes an ordinary topic. */
-    CompletionStage<ClusterImage> createTopic(
-            String name,
-            Uuid id,
-            List<Integer> leaderEpochs,
-            Map<String, String> configs,
-            String mirror,
-            Uuid sourceTopicId);
-
-    /** As above, with the replicas that the placement chooses. */
+    /** A zero id asks for a fresh one; a null mirror makes an ordinary topic. */
     CompletionStage<ClusterImage> createTopic(
             String name,
             Uuid id,
@@ -91,8 +79,6 @@ public interface Cluster extends AutoCloseable {
 
     /** Null values remove an override. */
     CompletionStage<ClusterImage> alterTopicConfigs(Uuid id, Map<String, String> changes);
-
-    CompletionStage<ClusterImage> raiseLeaderEpoch(Uuid id, int partition, int epoch);
 
     /** As one change; at most {@link io.kagami.broker.core.cluster.ClusterRules#RAISES_MAX}. Partitions that are gone are passed over. */
     CompletionStage<ClusterImage> raiseLeaderEpochs(List<LeaderEpochRaised> raises);
@@ -142,4 +128,15 @@ public interface Cluster extends AutoCloseable {
 
     @Override
     void close();
+
+    /** Creates a topic with one replica. */
+    default CompletionStage<ClusterImage> createTopic(
+            String name,
+            Uuid id,
+            List<Integer> leaderEpochs,
+            Map<String, String> configs,
+            String mirror,
+            Uuid sourceTopicId) {
+        return createTopic(name, id, leaderEpochs, configs, mirror, sourceTopicId, Placement.automatic(1));
+    }
 }

@@ -305,11 +305,6 @@ public final class RaftCluster implements Cluster {
     }
 
     @Override
-    public int metadataEpoch() {
-        return Math.toIntExact(raft.term());
-    }
-
-    @Override
     public ClusterImage image() {
         return machine.state();
     }
@@ -329,17 +324,6 @@ public final class RaftCluster implements Cluster {
     @Override
     public void listen(BiConsumer<ClusterImage, ClusterImage> listener) {
         loop.await(() -> machine.listen(listener));
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> createTopic(
-            String name,
-            Uuid id,
-            List<Integer> leaderEpochs,
-            Map<String, String> configs,
-            String mirror,
-            Uuid sourceTopicId) {
-        return createTopic(name, id, leaderEpochs, configs, mirror, sourceTopicId, Placement.automatic(1));
     }
 
     @Override
@@ -448,11 +432,6 @@ public final class RaftCluster implements Cluster {
     @Override
     public CompletionStage<ClusterImage> alterTopicConfigs(Uuid id, Map<String, String> changes) {
         return propose(new TopicConfigChanged(id, new HashMap<>(changes)));
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> raiseLeaderEpoch(Uuid id, int partition, int epoch) {
-        return propose(new LeaderEpochRaised(id, partition, epoch));
     }
 
     @Override

@@ -1,22 +1,13 @@
 package io.kagami.broker.coordinator;
 
-import io.kagami.log.LogSlice;
+import io.kagami.broker.partition.CheckedBatches;
 import io.kagami.log.LogView;
 import io.kagami.protocol.records.BatchView;
-import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.records.RecordView;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Reads a shard's log from start to end, a bounded chunk at a time. */
 final class ShardLoad {
-    private static final int CHUNK_BYTES = 1 << 20;
-
-    /** Our own batches are not compressed; one that Kafka's tools or a mirror wrote may be. */
-    private static final int INFLATED_BYTES_MAX = 64 << 20;
 
     /** Takes what is read, in the order of the log. */
     interface Reader {
@@ -52,40 +43,14 @@ final class ShardLoad {
         if (offset >= endOffset) {
             return false;
         }
-        LogView view = log.get();
-        Optional<LogSlice> found = view.read(Math.max(offset, view.startOffset()), endOffset, CHUNK_BYTES, true);
-        if (found.isEmpty()) {
-            // nothing but a hole up to the end
-            return false;
-        }
-        long next = offset;
-        try (LogSlice slice = found.get()) {
-            for (BatchView batch : RecordBatches.of(bytesOf(slice))) {
-                if (!batch.valid()) {
-                    throw new IllegalStateException(batch + " has a wrong checksum");
-                }
-                if (batch.control()) {
-                    batch.forEach(INFLATED_BYTES_MAX, marker -> end(batch, marker));
-                } else {
-                    batch.forEach(INFLATED_BYTES_MAX, record -> replay(record, batch));
-                }
-                next = batch.lastOffset() + 1;
-            }
-        }
-        if (next <= offset) {
-            throw new IllegalStateException("no batch after offset " + offset + " could be read");
-        }
-        offset = next;
+        offset = CheckedBatches.readChunk(
+                log.get(),
+                offset,
+                endOffset,
+                batch -> batch.forEach(
+                        CheckedBatches.INFLATED_BYTES_MAX,
+                        batch.control() ? marker -> end(batch, marker) : record -> replay(record, batch)));
         return offset < endOffset;
-    }
-
-    /** Not kept for the next step: thousands of shards may be waiting for theirs. */
-    private static ByteBuffer bytesOf(LogSlice slice) {
-        try {
-            return slice.read();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     private void replay(RecordView at, BatchView batch) {

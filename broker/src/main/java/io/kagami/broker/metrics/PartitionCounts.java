@@ -11,10 +11,10 @@ import io.kagami.broker.core.cluster.TopicImage;
  * @param index of the image
  * @param offline in the whole cluster
  */
-record PartitionCounts(
+public record PartitionCounts(
         long index, int replicas, int leaders, int underReplicated, int underMinIsr, int reassigning, int offline) {
 
-    static PartitionCounts of(ClusterImage image, int nodeId) {
+    public static PartitionCounts of(ClusterImage image, int nodeId) {
         int replicas = 0;
         int leaders = 0;
         int underReplicated = 0;

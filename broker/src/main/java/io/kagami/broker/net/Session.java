@@ -5,7 +5,6 @@ import io.kagami.protocol.platform.Platform;
 import java.net.InetSocketAddress;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntPredicate;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
@@ -18,7 +17,6 @@ public final class Session {
     private final InetSocketAddress peer;
     private final String listener;
     private final Executor executor;
-    private final AtomicReference<String> softwareName = new AtomicReference<>("");
     private volatile boolean closed;
     private volatile String user = ANONYMOUS;
     private volatile Supplier<Access> access = () -> Access.UNRESTRICTED;
@@ -65,15 +63,6 @@ public final class Session {
         if (quotaAccount != null) {
             quotaAccount.close();
         }
-    }
-
-    /** ClientSoftwareName of the last ApiVersions request, or empty. */
-    public String softwareName() {
-        return softwareName.get();
-    }
-
-    public void softwareName(String name) {
-        softwareName.set(name);
     }
 
     public String user() {

@@ -12,7 +12,4 @@ import java.util.function.LongSupplier;
  * @param checkpoint the watermarks that the previous run stored
  */
 public record LocalNode(
-        int id, LongSupplier nowMs, Map<PartitionId, Watermarks> checkpoint, DirectoryEvidence evidence) {
-    /** For metadata without registered brokers, where every partition is local and has one replica. */
-    static final LocalNode UNREGISTERED = new LocalNode(-1, () -> 0, Map.of(), DirectoryEvidence.NONE);
-}
+        int id, LongSupplier nowMs, Map<PartitionId, Watermarks> checkpoint, DirectoryEvidence evidence) {}

@@ -12,7 +12,6 @@ import io.kagami.mirror.ports.LocalPartitions.Reset;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.Uuid;
@@ -41,24 +40,16 @@ public interface Partition {
     int leaderEpoch();
 
     /** What the topic's configuration says about batches of producers. */
-    default TopicRules rules() {
-        return TopicRules.DEFAULT;
-    }
+    TopicRules rules();
 
     /** Whether {@link #view()} may be read; also true of an OFFLINE partition whose log is fenced but known to be right. */
-    default boolean readable() {
-        return mode() != Mode.OFFLINE;
-    }
+    boolean readable();
 
     /** Why it is OFFLINE, for people; empty when it is not. */
-    default String trouble() {
-        return "";
-    }
+    String trouble();
 
     /** How often the log was opened anew: what was learnt from an earlier one has to be read again. */
-    default int renewals() {
-        return 0;
-    }
+    int renewals();
 
     /** @throws io.kagami.log.StorageFault when the partition is OFFLINE because its log could not be opened */
     LogView view();
@@ -67,14 +58,10 @@ public interface Partition {
     long highWatermark();
 
     /** How far consumers may read in a view that was taken before this call. */
-    default Watermarks watermarks(LogView view) {
-        return new Watermarks(view.endOffset(), view.lastStableOffset());
-    }
+    Watermarks watermarks(LogView view);
 
     /** False on a new leader until its high watermark is certain not to be below the previous leader's. */
-    default boolean watermarksAreCurrent() {
-        return true;
-    }
+    boolean watermarksAreCurrent();
 
     /** Every transaction that began below this offset has a committed marker. At most the high watermark. */
     default long lastStableOffset() {
@@ -85,14 +72,10 @@ public interface Partition {
      * Identifies this broker's current, uninterrupted leadership of the partition; {@link #NOT_LEADER} on a follower. It changes only on the
      * loop. State that was read from the log in one tenure is stale in any other.
      */
-    default int tenure() {
-        return 0;
-    }
+    int tenure();
 
     /** Whether the ISR is below its minimum. The high watermark then stands still, and writes that need it should be refused. */
-    default boolean underMinIsr() {
-        return false;
-    }
+    boolean underMinIsr();
 
     /**
      * Completes, on any thread, when the high watermark has reached the offset; at once with one replica. After a failure the records may
@@ -101,43 +84,31 @@ public interface Partition {
      *
      * @param tenure as read before the append
      */
-    default CompletionStage<Void> committed(int tenure, long endOffset, long timeoutMs) {
-        return CompletableFuture.completedFuture(null);
-    }
+    CompletionStage<Void> committed(int tenure, long endOffset, long timeoutMs);
 
     /** False while a truncation from the metadata is due or pending here. Nothing is appended then, and the log end may still change. */
-    default boolean settled() {
-        return true;
-    }
+    boolean settled();
 
     /** On the leader: the followers that have not fetched at its log end in this leader epoch. */
-    default List<Integer> followersApart(boolean inSyncOnly) {
-        return List.of();
-    }
+    List<Integer> followersApart(boolean inSyncOnly);
 
     /** Of a mirrored partition: how far its source reaches, exclusive. Any thread. */
-    default void sourceEnd(long end) {}
+    void sourceEnd(long end);
 
     /**
      * Whether an offset above the log end will come, so that who reads there waits: a crash takes the newest mirrored records, and they are
      * fetched again. As long as the source's end is not known, every offset may.
      */
-    default boolean comesAgain(long offset) {
-        return false;
-    }
+    boolean comesAgain(long offset);
 
     /** The loop itself: tasks run in order with everything else of this partition. */
     Executor loop();
 
     /** How long the current task of its loop has been running, or 0. */
-    default long blockedMs() {
-        return 0;
-    }
+    long blockedMs();
 
     /** Whether any of its tasks is queued or running. */
-    default boolean hasTasks() {
-        return false;
-    }
+    boolean hasTasks();
 
     /**
      * Appends validated v2 batches of a client or coordinator. Fails with a Kafka ApiException (InvalidRequestException that names

@@ -1,7 +1,6 @@
 package io.kagami.broker.partition;
 
 import io.kagami.log.disk.DiskWatch;
-import io.kagami.protocol.platform.Platform;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -22,12 +21,10 @@ public final class PartitionLoops implements AutoCloseable {
     /** The least recently assigned loop comes first. Partitions without a log have the empty key. */
     private final Map<Optional<Path>, Deque<PartitionLoop>> byDirectory = new HashMap<>();
 
-    /** @param fatal called when a task has thrown; expected to stop the process */
-    public PartitionLoops(int loopsPerDirectory, BiConsumer<String, Throwable> fatal) {
-        this(loopsPerDirectory, new DiskWatch(List.of(), Platform::nanoTime), fatal);
-    }
-
-    /** @param watch sees the tasks, which can block in a mapped index */
+    /**
+     * @param watch sees the tasks, which can block in a mapped index
+     * @param fatal called when a task has thrown; expected to stop the process
+     */
     public PartitionLoops(int loopsPerDirectory, DiskWatch watch, BiConsumer<String, Throwable> fatal) {
         this.watch = watch;
         this.loopsPerDirectory = loopsPerDirectory;

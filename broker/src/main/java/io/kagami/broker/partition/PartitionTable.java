@@ -82,14 +82,6 @@ public final class PartitionTable implements Partitions {
             LogDirectory directory,
             PartitionLoops loops,
             BiFunction<String, Map<String, String>, LogOptions> logOptions,
-            Supplier<Map<String, String>> topicDefaults) {
-        this(directory, loops, logOptions, topicDefaults, LocalNode.UNREGISTERED);
-    }
-
-    public PartitionTable(
-            LogDirectory directory,
-            PartitionLoops loops,
-            BiFunction<String, Map<String, String>, LogOptions> logOptions,
             Supplier<Map<String, String>> topicDefaults,
             LocalNode node) {
         this.node = node;
@@ -170,7 +162,7 @@ public final class PartitionTable implements Partitions {
         Map<LogName, LocalPartition> gone = new HashMap<>();
         for (TopicChange change : changes) {
             if (change.before() != null) {
-                collectRemoved(change.before(), change.after(), gone);
+                collectRemoved(change, gone);
             }
         }
         if (!gone.isEmpty()) {
@@ -254,11 +246,12 @@ public final class PartitionTable implements Partitions {
     }
 
     /** Finds the replicas of a topic that was deleted, or that were reassigned to other brokers. */
-    private void collectRemoved(TopicImage old, TopicImage now, Map<LogName, LocalPartition> gone) {
-        boolean deleted = now == null || !now.id().equals(old.id()) || now.incarnation() != old.incarnation();
+    private void collectRemoved(TopicChange change, Map<LogName, LocalPartition> gone) {
+        TopicImage old = change.before();
         for (int i = 0; i < old.partitions(); i++) {
             LogName name = new LogName(old.name(), i);
-            if ((deleted || !now.partition(i).hostedBy(node.id())) && tables.byName.containsKey(name)) {
+            if ((change.deletes() || !change.after().partition(i).hostedBy(node.id()))
+                    && tables.byName.containsKey(name)) {
                 gone.put(name, tables.byName.get(name));
             }
         }

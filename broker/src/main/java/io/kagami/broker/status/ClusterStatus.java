@@ -4,9 +4,8 @@ import io.kagami.broker.BrokerConfig.HostPort;
 import io.kagami.broker.cluster.QuorumHealth;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.Registration;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metrics.PartitionCounts;
 import io.kagami.raft.Quorum;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,14 +45,7 @@ public record ClusterStatus(
 
     private static Node node(BrokerImage node, ClusterImage image, Quorum quorum) {
         int id = node.id();
-        int leaders = 0;
-        int replicas = 0;
-        for (TopicImage topic : image.topics().values()) {
-            for (PartitionImage partition : topic.partitionImages()) {
-                leaders += partition.ledBy(id) ? 1 : 0;
-                replicas += partition.hostedBy(id) ? 1 : 0;
-            }
-        }
+        PartitionCounts counts = PartitionCounts.of(image, id);
         Registration registration = node.registration();
         List<String> listeners = new ArrayList<>();
         registration
@@ -66,7 +58,14 @@ public record ClusterStatus(
             role = "observer, not yet a voter";
         }
         return new Node(
-                id, registration.broker(), node.fenced(), role, listeners, registration.rack(), leaders, replicas);
+                id,
+                registration.broker(),
+                node.fenced(),
+                role,
+                listeners,
+                registration.rack(),
+                counts.leaders(),
+                counts.replicas());
     }
 
     /** Such a node runs no mirrors and cannot describe them. */

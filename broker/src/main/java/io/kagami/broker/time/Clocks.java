@@ -1,6 +1,5 @@
 package io.kagami.broker.time;
 
-import io.kagami.protocol.platform.Platform;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -13,11 +12,6 @@ import java.util.function.LongSupplier;
  * @param awakeNanos for deadlines, see {@link AwakeTime}; no relation to the wall clock
  */
 public record Clocks(InstantSource wall, InstantSource settled, LongSupplier awakeNanos) {
-    /** For a process that never stands still, on a machine whose clock is right. */
-    public static Clocks of(InstantSource wall) {
-        long originNanos = Platform.nanoTime(); // it may overflow
-        return new Clocks(wall, wall, () -> Platform.nanoTime() - originNanos);
-    }
 
     /** Milliseconds from an origin of their own. */
     public long awakeMs() {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
+import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -77,7 +78,8 @@ class RaftClusterTest {
     }
 
     private ClusterImage createTopic(String name, Uuid id, String mirror) {
-        return get(cluster.createTopic(name, id, List.of(0, 0), Map.of("retention.ms", "5"), mirror, id));
+        return get(cluster.createTopic(
+                name, id, List.of(0, 0), Map.of("retention.ms", "5"), mirror, id, Placement.automatic(1)));
     }
 
     @Test
@@ -114,7 +116,7 @@ class RaftClusterTest {
         createTopic("plain", Uuid.ZERO_UUID, null);
         createTopic("copied", mirrored, "m");
         get(cluster.setDesired("m", List.of("copied"), Desired.PAUSED, Set.of()));
-        get(cluster.raiseLeaderEpoch(mirrored, 1, 17));
+        get(cluster.raiseLeaderEpochs(List.of(new LeaderEpochRaised(mirrored, 1, 17))));
         get(cluster.growTopic(mirrored, List.of(3), true));
         get(cluster.raiseLeaderEpochs(List.of(
                 new ClusterRecord.LeaderEpochRaised(mirrored, 0, 21),
@@ -172,7 +174,8 @@ class RaftClusterTest {
         });
         List<CompletionStage<ClusterImage>> created = new ArrayList<>();
         for (int i = 0; i < topics; i++) {
-            created.add(cluster.createTopic("t" + i, Uuid.ZERO_UUID, List.of(0), Map.of(), null, Uuid.ZERO_UUID));
+            created.add(cluster.createTopic(
+                    "t" + i, Uuid.ZERO_UUID, List.of(0), Map.of(), null, Uuid.ZERO_UUID, Placement.automatic(1)));
         }
         go.countDown();
         for (int i = 0; i < topics; i++) {
@@ -205,8 +208,8 @@ class RaftClusterTest {
         });
         List<CompletionStage<ClusterImage>> deleted = new ArrayList<>();
         ids.forEach(id -> deleted.add(cluster.deleteTopic(id)));
-        CompletionStage<ClusterImage> again =
-                cluster.createTopic("t1", Uuid.ZERO_UUID, List.of(0), Map.of(), null, Uuid.ZERO_UUID);
+        CompletionStage<ClusterImage> again = cluster.createTopic(
+                "t1", Uuid.ZERO_UUID, List.of(0), Map.of(), null, Uuid.ZERO_UUID, Placement.automatic(1));
         go.countDown();
         for (CompletionStage<ClusterImage> each : deleted) {
             get(each);
@@ -246,10 +249,10 @@ class RaftClusterTest {
 
     @Test
     void oneOfTwoRacingCreationsIsRefused() {
-        CompletionStage<ClusterImage> one =
-                cluster.createTopic("t", Uuid.ZERO_UUID, List.of(0), Map.of(), null, Uuid.ZERO_UUID);
-        CompletionStage<ClusterImage> two =
-                cluster.createTopic("t", Uuid.ZERO_UUID, List.of(0), Map.of(), null, Uuid.ZERO_UUID);
+        CompletionStage<ClusterImage> one = cluster.createTopic(
+                "t", Uuid.ZERO_UUID, List.of(0), Map.of(), null, Uuid.ZERO_UUID, Placement.automatic(1));
+        CompletionStage<ClusterImage> two = cluster.createTopic(
+                "t", Uuid.ZERO_UUID, List.of(0), Map.of(), null, Uuid.ZERO_UUID, Placement.automatic(1));
         get(one);
         assertThat(refusal(two)).isEqualTo(Errors.TOPIC_ALREADY_EXISTS.code());
     }
@@ -304,7 +307,8 @@ class RaftClusterTest {
                             List.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 0),
                             new HashMap<>(),
                             null,
-                            Uuid.ZERO_UUID)
+                            Uuid.ZERO_UUID,
+                            Placement.automatic(1))
                     .toCompletableFuture());
         }
         stages.forEach(CompletableFuture::join);

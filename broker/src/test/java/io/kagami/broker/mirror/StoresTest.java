@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Releases;
 import io.kagami.broker.core.cluster.OwnTopics;
@@ -20,17 +21,20 @@ import io.kagami.broker.mirror.state.StateCalls;
 import io.kagami.broker.mirror.state.StateStore;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.partition.TestNodes;
 import io.kagami.broker.peer.NoPeers;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
 import io.kagami.log.LogView;
+import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.GroupDifference;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.LeftOut;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Receipt;
@@ -89,10 +93,11 @@ class StoresTest {
             throw new AssertionError(failure);
         });
         logs = FileLogDirectory.open(directory.resolve("data"), name -> LogOptions.DEFAULT, InstantSource.system());
-        loops = new PartitionLoops(2, (what, failure) -> {
+        loops = new PartitionLoops(2, new DiskWatch(List.of(), System::nanoTime), (what, failure) -> {
             throw new AssertionError(what, failure);
         });
-        partitions = new PartitionTable(logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of);
+        partitions = new PartitionTable(
+                logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of, TestNodes.UNREGISTERED);
         cluster.prepare(partitions::follow);
         registry = new SimpleMeterRegistry();
         calls = new NodeCalls(cluster, new NoPeers());
@@ -147,7 +152,7 @@ class StoresTest {
     }
 
     private void create(String topic, Uuid id, int count) {
-        get(cluster.createTopic(topic, id, Collections.nCopies(count, 10), Map.of(), "m", id));
+        get(cluster.createTopic(topic, id, Collections.nCopies(count, 10), Map.of(), "m", id, Placement.automatic(1)));
         load();
     }
 
@@ -337,10 +342,13 @@ class StoresTest {
                         -1,
                         true,
                         List.of(new Receipt.AbortedTransaction(4, 5, 6)),
-                        remark)),
+                        remark,
+                        LeftOut.NONE)),
                 List.of(
-                        new Receipt.GroupReceipt("g", 0, 7, 8),
-                        new Receipt.GroupReceipt("h", 0, 7, -1, GroupDifference.GONE)));
+                        new Receipt.GroupReceipt("g", 0, 7, 8, null),
+                        new Receipt.GroupReceipt("h", 0, 7, -1, GroupDifference.GONE)),
+                List.of(),
+                0);
     }
 
     @Test
@@ -477,7 +485,7 @@ class StoresTest {
 
     /** As an earlier release wrote it, with whole group IDs. */
     private static Receipt largeReceipt(long stopId) {
-        return receiptOf(stopId, Collections.nCopies(10, new Receipt.GroupReceipt(LONGEST_GROUP, 0, 7, 8)), 0);
+        return receiptOf(stopId, Collections.nCopies(10, new Receipt.GroupReceipt(LONGEST_GROUP, 0, 7, 8, null)), 0);
     }
 
     @Test

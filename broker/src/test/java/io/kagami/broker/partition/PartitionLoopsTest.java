@@ -2,6 +2,7 @@ package io.kagami.broker.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.log.disk.DiskWatch;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +19,8 @@ class PartitionLoopsTest {
     private static final Optional<Path> DISK_B = Optional.of(Path.of("b"));
 
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
-    private final PartitionLoops loops = new PartitionLoops(1, (what, failure) -> failures.add(failure));
+    private final PartitionLoops loops =
+            new PartitionLoops(1, new DiskWatch(List.of(), System::nanoTime), (what, failure) -> failures.add(failure));
     private final CompletableFuture<Void> thaw = new CompletableFuture<>();
 
     @AfterEach

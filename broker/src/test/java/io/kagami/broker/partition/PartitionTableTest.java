@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.config.TopicConfigs;
-import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.cluster.TopicsOnlyImage;
 import io.kagami.broker.core.cluster.Truncation;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.log.AbortedMemory;
@@ -16,6 +16,7 @@ import io.kagami.log.LogDirectory;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
 import io.kagami.log.core.BatchHeader;
+import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
@@ -58,7 +59,8 @@ import org.junit.jupiter.api.io.TempDir;
 class PartitionTableTest {
     private static final Uuid ID = new Uuid(1, 2);
 
-    record Image(long index, Map<String, TopicImage> topics, Map<String, MirrorSpec> mirrors) implements ClusterImage {
+    record Image(long index, Map<String, TopicImage> topics, Map<String, MirrorSpec> mirrors)
+            implements TopicsOnlyImage {
         static final Image EMPTY = new Image(0, Map.of(), Map.of());
 
         @Override
@@ -106,8 +108,10 @@ class PartitionTableTest {
     @BeforeEach
     void open() {
         logs = FileLogDirectory.open(dir, name -> LogOptions.DEFAULT, InstantSource.system());
-        loops = new PartitionLoops(2, (what, failure) -> fatal.set(what + ": " + failure));
-        table = new PartitionTable(logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of);
+        loops = new PartitionLoops(
+                2, new DiskWatch(List.of(), System::nanoTime), (what, failure) -> fatal.set(what + ": " + failure));
+        table = new PartitionTable(
+                logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of, TestNodes.UNREGISTERED);
     }
 
     @AfterEach
@@ -145,7 +149,7 @@ class PartitionTableTest {
     @Test
     void aMirrorTopicIsCleanedOnlyWithTheLimitsThatItsMirrorAllowed() throws Exception {
         LogOptions week = TopicConfigs.logOptions(Map.of(), Map.of());
-        table = new PartitionTable(logs, loops, (topic, overrides) -> week, Map::of);
+        table = new PartitionTable(logs, loops, (topic, overrides) -> week, Map::of, TestNodes.UNREGISTERED);
         apply(image.with(topic(ID, "m", Desired.MIRRORING, 0)));
         get(partition(0).appendMirrored(0, batch(0, 0)));
         assertCleanedUpTo(0);

@@ -9,6 +9,7 @@ import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
 import io.kagami.log.LogSlice;
+import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Receipt.AbortedTransaction;
 import io.kagami.mirror.ports.LocalPartitions.Reset;
@@ -52,10 +53,10 @@ class PromotionTest {
     void mirror() throws Exception {
         LogOptions options = new LogOptions(1 << 20, Long.MAX_VALUE, 100, 1 << 12);
         logs = FileLogDirectory.open(dir, name -> options, InstantSource.fixed(Instant.ofEpochMilli(NOW_MS)));
-        loops = new PartitionLoops(1, (what, failure) -> {
+        loops = new PartitionLoops(1, new DiskWatch(List.of(), System::nanoTime), (what, failure) -> {
             throw new AssertionError(what, failure);
         });
-        table = new PartitionTable(logs, loops, (topic, overrides) -> options, Map::of);
+        table = new PartitionTable(logs, loops, (topic, overrides) -> options, Map::of, TestNodes.UNREGISTERED);
         follow("m", Desired.MIRRORING);
         partition = table.get("t", 0).orElseThrow();
         assertThat(get(partition.appendMirrored(0, data(0))).result()).isEqualTo(Result.APPENDED);

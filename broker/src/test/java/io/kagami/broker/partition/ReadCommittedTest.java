@@ -8,12 +8,14 @@ import io.kagami.broker.api.fetch.OffsetsHandler;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.PartitionTableTest.Image;
+import io.kagami.broker.replication.ReplicationThrottle;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
 import io.kagami.log.LogView;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.core.BatchHeader;
+import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.core.Desired;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.codec.SliceRecords;
@@ -90,14 +92,22 @@ class ReadCommittedTest {
         LogOptions options = new LogOptions(900, Long.MAX_VALUE, 100, 1 << 12);
         InstantSource clock = InstantSource.fixed(Instant.ofEpochMilli(0)); // no fetch ends with its time
         logs = FileLogDirectory.open(dir, name -> options, clock);
-        loops = new PartitionLoops(1, (what, failure) -> {
+        loops = new PartitionLoops(1, new DiskWatch(List.of(), System::nanoTime), (what, failure) -> {
             throw new AssertionError(what, failure);
         });
-        table = new PartitionTable(logs, loops, (topic, overrides) -> options, Map::of);
+        table = new PartitionTable(logs, loops, (topic, overrides) -> options, Map::of, TestNodes.UNREGISTERED);
         TopicImage topic = new TopicImage(
                 "t", new Uuid(1, 2), 1, List.of(7), Map.of(), "m", Desired.MIRRORING, Uuid.ZERO_UUID, 0, Set.of());
         table.follow(Image.EMPTY, Image.EMPTY.with(topic));
-        fetches = new FetchHandler(table, timer, 1 << 20, 10, listener -> new FetchHandler.Here(1, "h", 1), clock);
+        fetches = new FetchHandler(
+                table,
+                timer,
+                1 << 20,
+                10,
+                listener -> new FetchHandler.Here(1, "h", 1),
+                clock,
+                ReplicationThrottle.NONE,
+                null);
         offsets = new OffsetsHandler(table, 1 << 20);
         partition = table.get("t", 0).orElseThrow();
     }
@@ -433,7 +443,14 @@ class ReadCommittedTest {
         Partitions partitions = overriding(Partitions.class, table, Map.of("get", Optional.of(pinned)));
         fetches.stop();
         fetches = new FetchHandler(
-                partitions, timer, 1 << 20, 10, listener -> new FetchHandler.Here(1, "h", 1), InstantSource.system());
+                partitions,
+                timer,
+                1 << 20,
+                10,
+                listener -> new FetchHandler.Here(1, "h", 1),
+                InstantSource.system(),
+                ReplicationThrottle.NONE,
+                null);
         offsets = new OffsetsHandler(partitions, 1 << 20);
         logs.close();
         assertThatThrownBy(() -> stale.read(0, 1, 1, true)).isInstanceOf(StaleViewException.class);

@@ -57,7 +57,7 @@ class DirectoryAuditTest {
     }
 
     private LogDirectories open() {
-        return LogDirectories.open(directories, name -> LogOptions.DEFAULT, InstantSource.system(), 1);
+        return LogDirectories.open(new FileDisk(), directories, name -> LogOptions.DEFAULT, InstantSource.system(), 1);
     }
 
     private DirectoryAudit auditOf(LogDirectories logs, Consumer<ReplicationChange> commit) {

@@ -6,11 +6,10 @@ import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.core.util.DefaultIndenter;
 import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
 import com.fasterxml.jackson.core.util.Separators;
+import io.kagami.protocol.JsonText;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
-import java.util.List;
-import java.util.Map;
 
 /** Formats {@code --json} output. Uses Jackson's streaming API, because creating an ObjectMapper would slow down a short-lived process. */
 public final class Json {
@@ -31,7 +30,7 @@ public final class Json {
         StringWriter text = new StringWriter();
         try (JsonGenerator out = FACTORY.createGenerator(text)) {
             out.setPrettyPrinter(LAYOUT.createInstance());
-            write(out, value);
+            JsonText.writeValue(out, value);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -42,26 +41,5 @@ public final class Json {
     /** A number, or null in place of the -1 that means unknown: an unknown lag must never look like a small one. */
     public static Long known(long number) {
         return number < 0 ? null : Long.valueOf(number);
-    }
-
-    private static void write(JsonGenerator out, Object value) throws IOException {
-        if (value instanceof Map<?, ?> map) {
-            out.writeStartObject();
-            for (Map.Entry<?, ?> entry : map.entrySet()) {
-                out.writeFieldName(entry.getKey().toString());
-                write(out, entry.getValue());
-            }
-            out.writeEndObject();
-        } else if (value instanceof List<?> list) {
-            out.writeStartArray();
-            for (Object element : list) {
-                write(out, element);
-            }
-            out.writeEndArray();
-        } else if (value == null || value instanceof Boolean || value instanceof Number) {
-            out.writeObject(value);
-        } else {
-            out.writeString(value.toString());
-        }
     }
 }

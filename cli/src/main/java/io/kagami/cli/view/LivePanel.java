@@ -43,11 +43,6 @@ public final class LivePanel {
         out.flush();
     }
 
-    /** What comes next is printed below; the last drawing stays. */
-    public void leave() {
-        drawn = 0;
-    }
-
     /** Takes the drawing away. */
     public void erase() {
         draw(List.of());

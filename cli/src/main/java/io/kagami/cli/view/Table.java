@@ -26,10 +26,6 @@ public final class Table {
         return this;
     }
 
-    public int size() {
-        return rows.size();
-    }
-
     /** Heading line first; no line ends in a space. */
     public List<String> lines() {
         int[] widths = new int[headings.size()];

@@ -120,10 +120,6 @@ final class BatchReader {
         return at;
     }
 
-    int sizeInBytes() {
-        return size;
-    }
-
     /** The batch alone, a view. */
     ByteBuffer batch() {
         return buffer.slice(at, size);

@@ -79,16 +79,6 @@ public final class BatchWalker {
         return new Walk(count, at - start, firstOffset, nextOffset, firstEpoch, lastEpoch, maxEpoch, records, fault);
     }
 
-    /**
-     * What is wrong with the whole batch at {@code at}, or null; it lies between position and limit.
-     *
-     * @param nextOffset the least offset it may start at, -1 for any
-     * @param maxEpoch the least leader epoch it may have, if it has one
-     */
-    public static String fault(ByteBuffer buf, int at, long nextOffset, int maxEpoch, boolean checkCrc) {
-        return checkedFault(buf, at, nextOffset, maxEpoch, checkCrc ? new BatchChecksums(buf) : null);
-    }
-
     private static String checkedFault(
             ByteBuffer buf, int at, long nextOffset, int maxEpoch, BatchChecksums checksums) {
         String header = headerFault(buf, at);

@@ -119,10 +119,6 @@ public final class MappedTable implements Closeable {
         return entriesMax;
     }
 
-    Path path() {
-        return path;
-    }
-
     /** The file has another name now. */
     void movedTo(Path file) {
         path = file;
@@ -174,11 +170,6 @@ public final class MappedTable implements Closeable {
 
     long readLong(int entry, int fieldAt) {
         return store.readLong((long) entry * entryBytes + fieldAt);
-    }
-
-    /** Forgets entries from this one on; they must not have been published to readers of other threads. */
-    void dropFrom(int entry) {
-        count = Math.min(count, entry);
     }
 
     /** Cuts the file to its entries. Appending may go on afterwards. */

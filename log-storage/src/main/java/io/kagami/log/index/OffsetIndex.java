@@ -68,11 +68,6 @@ public final class OffsetIndex implements Closeable {
         table.trim();
     }
 
-    /** Loading only: forgets entries from this one on. */
-    public void dropFrom(int entry) {
-        table.dropFrom(entry);
-    }
-
     @Override
     public void close() throws IOException {
         table.close();

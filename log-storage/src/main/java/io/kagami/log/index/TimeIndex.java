@@ -72,12 +72,6 @@ public final class TimeIndex implements Closeable {
         table.trim();
     }
 
-    /** Loading only: forgets entries from this one on. */
-    public void dropFrom(int entry) {
-        table.dropFrom(entry);
-        lastTimestampMs = table.count() > 0 ? timestamp(table.count() - 1) : -1;
-    }
-
     @Override
     public void close() throws IOException {
         table.close();

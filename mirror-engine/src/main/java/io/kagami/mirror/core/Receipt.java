@@ -24,33 +24,6 @@ public record Receipt(
         List<GroupReceipt> groups,
         List<String> differences,
         int groupsOmitted) {
-    /** A receipt that has a row for every group offset. */
-    public Receipt(
-            String mirror,
-            String topic,
-            Uuid topicId,
-            long stopId,
-            String sourceClusterId,
-            long stoppedAtMs,
-            boolean drained,
-            boolean forced,
-            List<PartitionReceipt> partitions,
-            List<GroupReceipt> groups,
-            List<String> differences) {
-        this(
-                mirror,
-                topic,
-                topicId,
-                stopId,
-                sourceClusterId,
-                stoppedAtMs,
-                drained,
-                forced,
-                partitions,
-                groups,
-                differences,
-                0);
-    }
 
     /** The same receipt with all group offsets omitted, which is small enough to stay in memory. */
     public Receipt withoutGroups() {
@@ -67,32 +40,6 @@ public record Receipt(
                 List.of(),
                 differences,
                 groupsOmitted + groups.size());
-    }
-
-    /** A receipt without differences. */
-    public Receipt(
-            String mirror,
-            String topic,
-            Uuid topicId,
-            long stopId,
-            String sourceClusterId,
-            long stoppedAtMs,
-            boolean drained,
-            boolean forced,
-            List<PartitionReceipt> partitions,
-            List<GroupReceipt> groups) {
-        this(
-                mirror,
-                topic,
-                topicId,
-                stopId,
-                sourceClusterId,
-                stoppedAtMs,
-                drained,
-                forced,
-                partitions,
-                groups,
-                List.of());
     }
 
     /**
@@ -125,37 +72,6 @@ public record Receipt(
             List<AbortedTransaction> aborted,
             String remark,
             LeftOut leftOut) {
-        /** Of a partition that was copied from the earliest offset. */
-        public PartitionReceipt(
-                int partition,
-                int lastMirroredEpoch,
-                long lastMirroredOffset,
-                long lastMirroredTimestampMs,
-                long endOffset,
-                long sourceEndOffset,
-                long sourceEndAgeMs,
-                long recordsBehind,
-                long bytesBehind,
-                long msBehind,
-                boolean sourceSilent,
-                List<AbortedTransaction> aborted,
-                String remark) {
-            this(
-                    partition,
-                    lastMirroredEpoch,
-                    lastMirroredOffset,
-                    lastMirroredTimestampMs,
-                    endOffset,
-                    sourceEndOffset,
-                    sourceEndAgeMs,
-                    recordsBehind,
-                    bytesBehind,
-                    msBehind,
-                    sourceSilent,
-                    aborted,
-                    remark,
-                    LeftOut.NONE);
-        }
 
         public PartitionReceipt with(LeftOut range) {
             return new PartitionReceipt(
@@ -184,9 +100,5 @@ public record Receipt(
      * @param ageMs time since the offset was last in sync with the source
      * @param difference null if none is known
      */
-    public record GroupReceipt(String group, int partition, long offset, long ageMs, GroupDifference difference) {
-        public GroupReceipt(String group, int partition, long offset, long ageMs) {
-            this(group, partition, offset, ageMs, null);
-        }
-    }
+    public record GroupReceipt(String group, int partition, long offset, long ageMs, GroupDifference difference) {}
 }

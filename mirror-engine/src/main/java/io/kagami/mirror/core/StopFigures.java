@@ -49,7 +49,8 @@ public record StopFigures(long sourceEnd, long measuredAtMs, long hadAllAtMs, do
                 ageMs(hadAllAtMs, stoppedAtMs),
                 silent,
                 aborted,
-                remark(position, sourceSeen, trouble));
+                remark(position, sourceSeen, trouble),
+                LeftOut.NONE);
     }
 
     private static long ageMs(long atMs, long nowMs) {

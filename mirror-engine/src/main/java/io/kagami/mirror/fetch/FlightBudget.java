@@ -19,10 +19,6 @@ public final class FlightBudget {
     private int connections;
     private int catchUps;
 
-    public FlightBudget(long bytesMax) {
-        this(bytesMax, ByteRate.UNLIMITED);
-    }
-
     /** @param bytesPerSecond that all mirrors together may receive, or {@link ByteRate#UNLIMITED} */
     public FlightBudget(long bytesMax, long bytesPerSecond) {
         this.bytesMax = bytesMax;

@@ -3,7 +3,6 @@ package io.kagami.mirror.ports;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -54,24 +53,16 @@ public interface LocalCluster {
 
     String clusterId();
 
-    default Leadership leadership() {
-        return Leadership.SINGLE_NODE;
-    }
+    Leadership leadership();
 
     /** Null, or why a topic here can't have this override (unknown key, bad value). */
-    default String configProblem(String key, String value) {
-        return null;
-    }
+    String configProblem(String key, String value);
 
     /** The names of all topic configs. */
-    default Collection<String> configNames() {
-        return List.of();
-    }
+    Collection<String> configNames();
 
     /** Value of a topic key without an override; null when there is no such key. */
-    default String configDefault(String key) {
-        return null;
-    }
+    String configDefault(String key);
 
     Optional<LocalTopic> topic(String name);
 
@@ -90,14 +81,10 @@ public interface LocalCluster {
             Map<String, String> configs);
 
     /** Why {@link #createMirrorTopic} would be refused now. */
-    default Optional<Refused> creationProblem(String topic, int partitions) {
-        return Optional.empty();
-    }
+    Optional<Refused> creationProblem(String topic, int partitions);
 
     /** The replication factor of new mirror topics. */
-    default int replicationFactor() {
-        return 1;
-    }
+    int replicationFactor();
 
     /** Makes an existing local topic (same id) a mirror topic again; refused as long as a stop of it has not ended. */
     CompletionStage<LocalTopic> adoptMirrorTopic(String mirror, String topic, Uuid sourceTopicId, Set<Permit> permits);
@@ -117,12 +104,12 @@ public interface LocalCluster {
 
     /**
      * Lets retention and compaction run on a mirror topic for as long as these configs are in effect for it. Before this call, and after a
-     * restart, they remove nothing above the log start offset. A cluster that never cleans its logs can ignore it.
+     * restart, they remove nothing above the log start offset.
      */
-    default void allowCleaning(String topic, Map<String, String> configs) {}
+    void allowCleaning(String topic, Map<String, String> configs);
 
     /** Withdraws {@link #allowCleaning}. */
-    default void suspendCleaning(String topic) {}
+    void suspendCleaning(String topic);
 
     /** No producer id up to this one is handed out any more, also not from a block that a broker has in hand. */
     CompletionStage<Void> passProducerId(long producerId);
@@ -133,12 +120,8 @@ public interface LocalCluster {
     LocalAcls acls();
 
     /** Whether a full disk, of any node, keeps the partition from taking records. Every node can tell. */
-    default boolean lacksSpace(MirrorPartition partition) {
-        return false;
-    }
+    boolean lacksSpace(MirrorPartition partition);
 
     /** Names the full disks of the cluster and the remedy; empty if there is none. */
-    default Optional<String> fullDisks() {
-        return Optional.empty();
-    }
+    Optional<String> fullDisks();
 }

@@ -4,7 +4,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Consumer groups of this cluster. Any thread, nothing blocks. */
@@ -43,13 +42,6 @@ public interface LocalGroups {
      * @param partitionEpoch the partition's leader epoch when it was decided; see {@link #fenceCommits}
      */
     record Change(long from, Committed to, boolean evenIfSubscribed, int partitionEpoch) {
-        public Change(long from, Committed to, boolean evenIfSubscribed) {
-            this(from, to, evenIfSubscribed, Integer.MAX_VALUE);
-        }
-
-        public Change(long from, Committed to) {
-            this(from, to, false);
-        }
 
         /** False if a client has committed or subscribed since the change was decided. */
         public boolean appliesTo(Standing group, At at) {
@@ -65,9 +57,7 @@ public interface LocalGroups {
     CompletionStage<Void> flush();
 
     /** After this, no change that was decided before the call is applied to the partition. */
-    default CompletionStage<Void> fenceCommits(MirrorPartition partition) {
-        return CompletableFuture.completedFuture(null);
-    }
+    CompletionStage<Void> fenceCommits(MirrorPartition partition);
 
     /** Sets every committed offset of the partition above {@code toOffset} to it, durably, in all groups; which ones. */
     CompletionStage<List<Rewound>> rewind(String topic, int partition, long toOffset, int leaderEpoch);

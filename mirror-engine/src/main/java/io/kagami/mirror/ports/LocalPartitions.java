@@ -6,7 +6,6 @@ import io.kagami.mirror.core.Salvaged;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -33,9 +32,7 @@ public interface LocalPartitions {
     }
 
     /** First offset of the oldest transaction that is open in the local log, -1 when none is or there is no log. */
-    default long openTransaction(MirrorPartition partition) {
-        return -1;
-    }
+    long openTransaction(MirrorPartition partition);
 
     /** Outcome of an append. */
     enum Result {
@@ -56,14 +53,10 @@ public interface LocalPartitions {
     Optional<Position> position(MirrorPartition partition);
 
     /** How long the thread that writes this log has been blocked in one task, normally by its disk; 0 if it is idle. */
-    default long blockedMs(MirrorPartition partition) {
-        return 0;
-    }
+    long blockedMs(MirrorPartition partition);
 
     /** Completes after the writes that are queued for the log now; empty if there are none. */
-    default Optional<CompletionStage<Void>> pendingWrites(MirrorPartition partition) {
-        return Optional.empty();
-    }
+    Optional<CompletionStage<Void>> pendingWrites(MirrorPartition partition);
 
     /**
      * Appends validated batches as received. {@code expectedEndOffset} is the offset the fetch began at; it must equal the log end at
@@ -85,9 +78,7 @@ public interface LocalPartitions {
     CompletionStage<Optional<ByteBuffer>> lastBatch(MirrorPartition partition, long below);
 
     /** The digest of the record before the log start offset, if that record was deleted while the partition was mirrored. */
-    default Optional<StartDigest> startDigest(MirrorPartition partition) {
-        return Optional.empty();
-    }
+    Optional<StartDigest> startDigest(MirrorPartition partition);
 
     /** Empties the log and starts it at the offset. */
     CompletionStage<Position> restartAt(MirrorPartition partition, long offset);
@@ -96,7 +87,7 @@ public interface LocalPartitions {
     CompletionStage<Position> raiseLeaderEpoch(MirrorPartition partition, int epoch);
 
     /** How far the source's log reaches, exclusive: who reads here between the log end and there waits for it. */
-    default void sourceEnd(MirrorPartition partition, long end) {}
+    void sourceEnd(MirrorPartition partition, long end);
 
     /** Largest epoch in the local epoch history not above {@code epoch}; its end offset. */
     Optional<EpochEnd> endOfEpoch(MirrorPartition partition, int epoch);
@@ -105,17 +96,13 @@ public interface LocalPartitions {
     record EpochEnd(int epoch, long endOffset) {}
 
     /** All that was appended so far is on disk, whatever {@code flush.*} says. */
-    default CompletionStage<Position> force(MirrorPartition partition) {
-        return unsupported();
-    }
+    CompletionStage<Position> force(MirrorPartition partition);
 
     /**
      * Appends an ABORT marker for every open transaction, with the given leader epoch, and forces them; none when there is none. Asked
      * again it finds none.
      */
-    default CompletionStage<List<AbortedTransaction>> abortOpen(MirrorPartition partition, int leaderEpoch) {
-        return unsupported();
-    }
+    CompletionStage<List<AbortedTransaction>> abortOpen(MirrorPartition partition, int leaderEpoch);
 
     /**
      * Appends the control batch that ends all producer state, with the given leader epoch, and forces it; not when the log ends in one of
@@ -123,9 +110,7 @@ public interface LocalPartitions {
      *
      * @return where the log stands then
      */
-    default CompletionStage<Reset> resetProducers(MirrorPartition partition, int leaderEpoch) {
-        return unsupported();
-    }
+    CompletionStage<Reset> resetProducers(MirrorPartition partition, int leaderEpoch);
 
     /** @param maxProducerId largest producer id in any batch that a broker can have handed out, -1 when there is none */
     record Reset(Position position, long maxProducerId) {}
@@ -139,14 +124,10 @@ public interface LocalPartitions {
     record StopMarks(long lastTimestampMs, List<AbortedTransaction> aborted, long endOffset) {}
 
     /** @param mirroredEnd end of the mirrored records, exclusive */
-    default CompletionStage<StopMarks> stopMarks(MirrorPartition partition, long mirroredEnd) {
-        return unsupported();
-    }
+    CompletionStage<StopMarks> stopMarks(MirrorPartition partition, long mirroredEnd);
 
     /** Copies the batches of [from, to) raw into a file of their own beside the logs, forced; empty when there are none. Any format. */
-    default CompletionStage<Optional<Salvaged>> salvage(MirrorPartition partition, long from, long to) {
-        return unsupported();
-    }
+    CompletionStage<Optional<Salvaged>> salvage(MirrorPartition partition, long from, long to);
 
     /**
      * Keeps a batch that was received and is not fit to be appended in a file of its own, as {@link #salvage} does; the log stays as it is. Asked
@@ -155,14 +136,10 @@ public interface LocalPartitions {
      * @param from first offset that the batch stands for
      * @param to where the log goes on
      */
-    default CompletionStage<Salvaged> keep(MirrorPartition partition, long from, long to, ByteBuffer batch) {
-        return unsupported();
-    }
+    CompletionStage<Salvaged> keep(MirrorPartition partition, long from, long to, ByteBuffer batch);
 
     /** Times of the records from the offset on, for a person to judge by; empty when they are not known. */
-    default CompletionStage<Optional<Times>> times(MirrorPartition partition, long from) {
-        return CompletableFuture.completedFuture(Optional.empty());
-    }
+    CompletionStage<Optional<Times>> times(MirrorPartition partition, long from);
 
     /** Largest record timestamps of the first and the last batch, wall clock ms. */
     record Times(long firstMs, long lastMs) {}
@@ -172,14 +149,7 @@ public interface LocalPartitions {
      *
      * @param all also those that are out of sync or not running, not the in-sync ones only
      */
-    default List<Integer> replicasApart(MirrorPartition partition, boolean all) {
-        return List.of();
-    }
-
-    private static <T> CompletionStage<T> unsupported() {
-        return CompletableFuture.failedFuture(
-                new UnsupportedOperationException("this log implementation does not support the operation"));
-    }
+    List<Integer> replicasApart(MirrorPartition partition, boolean all);
 
     /**
      * After this nothing from the mirror is appended any more; ends the read-only mode when {@code writable}, unless the topic is to be

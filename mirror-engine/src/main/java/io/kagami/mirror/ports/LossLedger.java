@@ -5,7 +5,6 @@ import io.kagami.mirror.core.Receipt;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** What was lost, and what every stop left behind; append-only. Stages complete when the entry is on disk. */
@@ -23,9 +22,7 @@ public interface LossLedger {
     Map<LedgerEntry.Kind, Long> count(String mirror);
 
     /** Number of entries for losses on the destination itself, such as unclean elections, by the name of their kind. Never blocks. */
-    default Map<String, Long> countIncidents(String mirror) {
-        return Map.of();
-    }
+    Map<String, Long> countIncidents(String mirror);
 
     /** Both counts together, ordered by the name of the kind. */
     default SortedMap<String, Long> countAll(String mirror) {
@@ -35,7 +32,5 @@ public interface LossLedger {
     }
 
     /** Brings {@link #count} up to date, if the ledger is on another node. */
-    default CompletionStage<Void> refreshCount(String mirror) {
-        return CompletableFuture.completedFuture(null);
-    }
+    CompletionStage<Void> refreshCount(String mirror);
 }

@@ -5,25 +5,19 @@ import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.protocol.Errors;
 
 /** Durable, ordered record of partition states. */
 public interface MirrorJournal {
     /** Completes when {@link #load} can be called. */
-    default CompletionStage<Void> loaded() {
-        return CompletableFuture.completedFuture(null);
-    }
+    CompletionStage<Void> loaded();
 
     /**
      * Reads what is stored about a partition that this node leads. The methods that do not return a stage know a partition only after this. No
      * write of an earlier leader is accepted afterwards.
      */
-    default CompletionStage<Void> load(MirrorPartition partition) {
-        return CompletableFuture.completedFuture(null);
-    }
+    CompletionStage<Void> load(MirrorPartition partition);
 
     /** The stored state of one partition. */
     Optional<PartitionState> state(MirrorPartition partition);
@@ -35,29 +29,20 @@ public interface MirrorJournal {
     CompletionStage<PartitionState> propose(MirrorPartition partition, PartitionState next, int expectedStateEpoch);
 
     /** Where the mirror of this topic from that source was last stopped. */
-    default Optional<LastPosition> lastPosition(String sourceClusterId, Uuid topicId, int partition) {
-        return Optional.empty();
-    }
+    Optional<LastPosition> lastPosition(String sourceClusterId, Uuid topicId, int partition);
 
     /** Once per stop id: completes with what is stored, which is the first that was given for this stop id. */
-    default CompletionStage<LastPosition> putLastPosition(
-            String sourceClusterId, Uuid topicId, int partition, LastPosition position) {
-        return CompletableFuture.failedFuture(
-                new UnsupportedOperationException("this journal does not store last mirrored positions"));
-    }
+    CompletionStage<LastPosition> putLastPosition(
+            String sourceClusterId, Uuid topicId, int partition, LastPosition position);
 
     /**
      * Records of the partition at and above the offset are about to go: what comes in their place is of another source, or of nobody. No stored
      * position, of whatever source, is above it when this completes, and {@link #cuts} has it for the clusters that have copied from here.
      */
-    default CompletionStage<Void> lowerPositions(Uuid topicId, int partition, long endOffset) {
-        return CompletableFuture.completedFuture(null);
-    }
+    CompletionStage<Void> lowerPositions(Uuid topicId, int partition, long endOffset);
 
     /** What {@link #lowerPositions} was told of the partition. */
-    default Cuts cuts(Uuid topicId, int partition) {
-        return Cuts.NONE;
-    }
+    Cuts cuts(Uuid topicId, int partition);
 
     /** All that tells how far the partition is common with that cluster. */
     default KnownCommon.Memory memory(String clusterId, Uuid topicId, int partition) {
@@ -65,19 +50,13 @@ public interface MirrorJournal {
     }
 
     /** As {@link #memory}, for any partition. Fails rather than omit what is stored on another node. */
-    default CompletionStage<KnownCommon.Memory> readMemory(String clusterId, Uuid topicId, int partition) {
-        return loaded().thenApply(done -> memory(clusterId, topicId, partition));
-    }
+    CompletionStage<KnownCommon.Memory> readMemory(String clusterId, Uuid topicId, int partition);
 
     /** Another state was stored meanwhile: re-read and decide again. */
     final class Fenced extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
         private final short errorCode;
-
-        public Fenced(String message) {
-            this(Errors.FENCED_STATE_EPOCH.code(), message);
-        }
 
         /** @param errorCode FENCED_STATE_EPOCH or FENCED_LEADER_EPOCH */
         public Fenced(short errorCode, String message) {

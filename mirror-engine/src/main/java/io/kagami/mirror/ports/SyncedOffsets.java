@@ -3,7 +3,6 @@ package io.kagami.mirror.ports;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 
@@ -24,9 +23,7 @@ public interface SyncedOffsets {
     }
 
     /** Reads the keys that have a group, which {@link #last} knows only on a coordinator that has done so. The others come with their partition. */
-    default CompletionStage<Void> load(String mirror) {
-        return CompletableFuture.completedFuture(null);
-    }
+    CompletionStage<Void> load(String mirror);
 
     /** The value seen last; empty when there was none. */
     OptionalLong last(String mirror, Key key);

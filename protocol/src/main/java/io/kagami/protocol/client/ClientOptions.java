@@ -29,28 +29,6 @@ public record ClientOptions(
         AdvertisedHosts advertised,
         ClientSecurity security,
         Duration fetchTimeout) {
-    /** For plaintext connections. */
-    public ClientOptions(
-            List<String> bootstrapServers,
-            String clientId,
-            Duration requestTimeout,
-            Duration connectTimeout,
-            int receiveBufferBytes,
-            int frameBytesMax,
-            Duration idle,
-            AdvertisedHosts advertised) {
-        this(
-                bootstrapServers,
-                clientId,
-                requestTimeout,
-                connectTimeout,
-                receiveBufferBytes,
-                frameBytesMax,
-                idle,
-                advertised,
-                ClientSecurity.PLAINTEXT,
-                requestTimeout);
-    }
 
     /** Of a cluster that is trusted; its connections stay open. */
     public ClientOptions(
@@ -68,7 +46,9 @@ public record ClientOptions(
                 receiveBufferBytes,
                 frameBytesMax,
                 Duration.ZERO,
-                AdvertisedHosts.ANY);
+                AdvertisedHosts.ANY,
+                ClientSecurity.PLAINTEXT,
+                requestTimeout);
     }
 
     public ClientOptions withSecurity(ClientSecurity other) {

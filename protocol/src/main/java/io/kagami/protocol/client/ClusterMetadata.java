@@ -18,9 +18,6 @@ public record ClusterMetadata(
         Map<Integer, Node> nodes,
         Map<String, Topic> topics,
         boolean reliableEpochs) {
-    public ClusterMetadata(String clusterId, int controllerId, Map<Integer, Node> nodes, Map<String, Topic> topics) {
-        this(clusterId, controllerId, nodes, topics, true);
-    }
 
     /** @param topicId {@link Uuid#ZERO_UUID} when the broker has no ids */
     public record Topic(String name, Uuid topicId, boolean internal, short errorCode, List<PartitionInfo> partitions) {}

@@ -88,10 +88,6 @@ public final class BatchBuilder {
         return this;
     }
 
-    public int recordCount() {
-        return records.size();
-    }
-
     /**
      * The batch: offsets count up from the base, the maximum timestamp and the checksum are set.
      *

@@ -13,6 +13,7 @@ import io.kagami.protocol.Transports;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
+import io.kagami.protocol.security.ClientSecurity;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.EventLoopGroup;
@@ -194,7 +195,9 @@ class NettyConnectionTest {
                 -1,
                 1 << 20,
                 Duration.ofMillis(300),
-                AdvertisedHosts.ANY);
+                AdvertisedHosts.ANY,
+                ClientSecurity.PLAINTEXT,
+                Duration.ofMillis(1000));
         try (FakeBroker broker = broker(LIST_GROUPS, request -> new ListGroupsResponseData());
                 NettyConnection connection =
                         NettyConnection.connect(options, broker.node(4), group).get(60, TimeUnit.SECONDS)) {

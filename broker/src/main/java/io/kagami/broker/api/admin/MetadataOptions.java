@@ -8,7 +8,6 @@ import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.coordinator.CoordinatorTopic;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -68,23 +67,5 @@ public record MetadataOptions(
                                     true)));
         }
         return Map.copyOf(all);
-    }
-
-    public MetadataOptions(
-            Function<String, HostPort> advertised,
-            boolean autoCreateTopics,
-            int numPartitions,
-            short defaultReplicationFactor,
-            Map<String, String> topicDefaults) {
-        this(
-                advertised,
-                autoCreateTopics,
-                true,
-                numPartitions,
-                defaultReplicationFactor,
-                topicDefaults,
-                Map.of(),
-                (wanted, together) -> Optional.empty(),
-                Map.of());
     }
 }

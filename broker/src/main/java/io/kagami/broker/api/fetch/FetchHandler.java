@@ -88,16 +88,6 @@ public final class FetchHandler implements Handler {
             int bytesMax,
             int sessionSlots,
             Function<String, Here> here,
-            InstantSource clock) {
-        this(partitions, timer, bytesMax, sessionSlots, here, clock, ReplicationThrottle.NONE, null);
-    }
-
-    public FetchHandler(
-            Partitions partitions,
-            Timer timer,
-            int bytesMax,
-            int sessionSlots,
-            Function<String, Here> here,
             InstantSource clock,
             ReplicationThrottle throttle,
             RackAwareReader rackAware) {

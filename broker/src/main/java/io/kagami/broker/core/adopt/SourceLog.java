@@ -30,32 +30,4 @@ public record SourceLog(
         long recoveryPoint,
         long startOffset,
         String problem,
-        List<OpenTransaction> open) {
-    /** Of a directory in which no transaction is known to be open. */
-    public SourceLog(
-            String path,
-            String topic,
-            int partition,
-            Uuid topicId,
-            int node,
-            long bytes,
-            int lastEpoch,
-            long maxProducerId,
-            long recoveryPoint,
-            long startOffset,
-            String problem) {
-        this(
-                path,
-                topic,
-                partition,
-                topicId,
-                node,
-                bytes,
-                lastEpoch,
-                maxProducerId,
-                recoveryPoint,
-                startOffset,
-                problem,
-                List.of());
-    }
-}
+        List<OpenTransaction> open) {}

@@ -20,39 +20,24 @@ public interface ClusterImage {
     Optional<TopicImage> topic(Uuid id);
 
     /** Of all topics together. */
-    default int partitions() {
-        return topics().values().stream().mapToInt(TopicImage::partitions).sum();
-    }
+    int partitions();
 
     Map<String, MirrorSpec> mirrors();
 
     /** Settings of brokers that were changed while they ran, by broker id, and under {@link #ALL_BROKERS} for all. */
-    default Map<String, Map<String, String>> brokerConfigs() {
-        return Map.of();
-    }
+    Map<String, Map<String, String>> brokerConfigs();
 
     /** Settings of consumer groups that differ from the broker's, by group id. */
-    default Map<String, Map<String, String>> groupConfigs() {
-        return Map.of();
-    }
+    Map<String, Map<String, String>> groupConfigs();
 
     /** Subscriptions to metrics of clients, by name. */
-    default Map<String, Map<String, String>> subscriptions() {
-        return Map.of();
-    }
+    Map<String, Map<String, String>> subscriptions();
 
     /** The existing topic whose name equals this one but for dots and underscores (metric names cannot tell them apart). */
-    default Optional<String> topicLike(String name) {
-        String likeness = name.replace('.', '_');
-        return topics().keySet().stream()
-                .filter(other -> other.replace('.', '_').equals(likeness))
-                .findFirst();
-    }
+    Optional<String> topicLike(String name);
 
     /** Deleted topics by id, the newest {@link ClusterState#RETIRED_MAX}; none of them exists. */
-    default Map<Uuid, RetiredTopic> retired() {
-        return Map.of();
-    }
+    Map<Uuid, RetiredTopic> retired();
 
     /** First producer id not yet handed out in a block. */
     long nextProducerId();
@@ -60,17 +45,11 @@ public interface ClusterImage {
     /** Mirrored batches may have producer ids below this: none of them is given to a producer any more, whoever holds a block with it. */
     long producerIdsPassed();
 
-    default SecurityState security() {
-        return SecurityState.EMPTY;
-    }
+    SecurityState security();
 
-    default Brokers brokers() {
-        return Brokers.NONE;
-    }
+    Brokers brokers();
 
-    default Incidents incidents() {
-        return Incidents.NONE;
-    }
+    Incidents incidents();
 
     /** The replication factor of a topic that asks for none. A recovered cluster must create topics before it has grown back. */
     default int defaultReplicationFactor(int configured) {

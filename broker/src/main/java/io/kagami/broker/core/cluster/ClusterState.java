@@ -137,7 +137,7 @@ public final class ClusterState implements ClusterImage {
     public int partitions() {
         int known = partitions;
         if (known < 0) {
-            known = ClusterImage.super.partitions();
+            known = topics().values().stream().mapToInt(TopicImage::partitions).sum();
             partitions = known;
         }
         return known;

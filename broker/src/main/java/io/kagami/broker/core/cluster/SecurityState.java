@@ -47,10 +47,6 @@ public final class SecurityState {
         return quotas;
     }
 
-    boolean isEmpty() {
-        return acls.isEmpty() && credentials.isEmpty() && quotas.isEmpty() && decoySeed.isEmpty();
-    }
-
     SecurityState with(AclTable table) {
         return new SecurityState(table, credentials, decoySeed, quotas);
     }

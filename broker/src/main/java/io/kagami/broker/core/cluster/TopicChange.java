@@ -26,6 +26,7 @@ public record TopicChange(TopicImage before, TopicImage after) {
     }
 
     public boolean deletes() {
-        return before != null && (after == null || after.incarnation() != before.incarnation());
+        return before != null
+                && (after == null || !after.id().equals(before.id()) || after.incarnation() != before.incarnation());
     }
 }

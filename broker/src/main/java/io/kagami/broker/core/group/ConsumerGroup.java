@@ -38,10 +38,6 @@ final class ConsumerGroup {
             return profile.classic() != null;
         }
 
-        Seat with(Membership other) {
-            return new Seat(memberId, other, holding);
-        }
-
         Seat with(Holding other) {
             return new Seat(memberId, profile, other);
         }

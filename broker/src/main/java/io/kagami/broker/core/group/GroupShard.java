@@ -118,17 +118,7 @@ public final class GroupShard implements Shard<Outcome> {
             String clientId,
             String clientHost,
             String newId,
-            Predicate<String> visibleTopics) {
-        /** For a member that may describe every topic. */
-        public Heartbeat(
-                ConsumerGroupHeartbeatRequestData request,
-                short version,
-                String clientId,
-                String clientHost,
-                String newId) {
-            this(request, version, clientId, clientHost, newId, topic -> true);
-        }
-    }
+            Predicate<String> visibleTopics) {}
 
     /** The only writer of what the log holds. While loading no timers run. */
     public void replay(GroupRecord record) {
@@ -322,12 +312,8 @@ public final class GroupShard implements Shard<Outcome> {
      * Replies with an OffsetCommitResponseData that has a row for each partition of the request.
      *
      * @param request only partitions that exist, with names
+     * @param producer null outside a transaction; otherwise the offsets count from its commit on
      */
-    public Outcome onCommit(long token, OffsetCommitRequestData request, short version, long nowMs) {
-        return offsets.commit(token, request, version, null, nowMs);
-    }
-
-    /** As {@link #onCommit}, in the producer's transaction: the offsets count from its commit on. */
     public Outcome onCommit(
             long token, OffsetCommitRequestData request, short version, Outcome.Producer producer, long nowMs) {
         return offsets.commit(token, request, version, producer, nowMs);
@@ -383,12 +369,7 @@ public final class GroupShard implements Shard<Outcome> {
         return offsets.topicsDeleted(topics, nowMs);
     }
 
-    /** Drops what offsets.retention.minutes allows to drop, of one group. */
-    public Outcome onExpiry(String groupId, long nowMs) {
-        return onExpiry(groupId, (group, topic, partition) -> OffsetRetention.NO_DELAY, nowMs);
-    }
-
-    /** As the other, but keeps the offsets whose retention starts later. */
+    /** Drops the offsets of one group that have outlived offsets.retention.minutes, except those whose retention starts later. */
     public Outcome onExpiry(String groupId, OffsetRetention retention, long nowMs) {
         return offsets.expire(groupId, retention, nowMs);
     }

@@ -11,6 +11,7 @@ import io.kagami.broker.mirror.shard.LedShards.Shard;
 import io.kagami.broker.mirror.shard.LogScan;
 import io.kagami.broker.mirror.shard.RecordLog;
 import io.kagami.broker.mirror.shard.ShardContext;
+import io.kagami.broker.partition.CheckedBatches;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.StorageFault;
 import io.kagami.mirror.core.LedgerEntry;
@@ -327,7 +328,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
             if (value == null || LedgerJson.isReceipt(new String(key, StandardCharsets.UTF_8)) != receipts) {
                 return;
             }
-            if (bytes < LogScan.CHUNK_BYTES) {
+            if (bytes < CheckedBatches.CHUNK_BYTES) {
                 lines.add(line(new String(value, StandardCharsets.UTF_8), receipts));
                 bytes += value.length;
             } else if (firstOmittedOffset < 0) {

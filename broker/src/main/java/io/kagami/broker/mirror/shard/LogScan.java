@@ -1,22 +1,13 @@
 package io.kagami.broker.mirror.shard;
 
-import io.kagami.log.LogSlice;
+import io.kagami.broker.partition.CheckedBatches;
 import io.kagami.log.LogView;
-import io.kagami.protocol.records.BatchView;
-import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.records.RecordView;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Reads the records of a log, a bounded chunk at a time. Control batches are passed over. One thread at a time. */
 public final class LogScan implements RecordLog.Scan {
-    public static final int CHUNK_BYTES = 1 << 20;
-
-    /** Our own batches are not compressed. */
-    private static final int INFLATED_BYTES_MAX = 64 << 20;
 
     private final Supplier<LogView> log;
     private final long endOffset;
@@ -45,28 +36,11 @@ public final class LogScan implements RecordLog.Scan {
         }
         LogView view = log.get();
         long from = Math.max(offset, view.startOffset());
-        Optional<LogSlice> found = view.read(from, endOffset, CHUNK_BYTES, true);
-        if (found.isEmpty()) {
-            // nothing but a hole up to the end
-            offset = endOffset;
-            return false;
-        }
-        long next = offset;
-        try (LogSlice slice = found.get()) {
-            for (BatchView batch : RecordBatches.of(bytesOf(slice))) {
-                if (!batch.valid()) {
-                    throw new IllegalStateException(batch + " has a wrong checksum");
-                }
-                if (!batch.control()) {
-                    batch.forEach(INFLATED_BYTES_MAX, record -> pass(rows, from, record));
-                }
-                next = batch.lastOffset() + 1;
+        offset = CheckedBatches.readChunk(view, offset, endOffset, batch -> {
+            if (!batch.control()) {
+                batch.forEach(CheckedBatches.INFLATED_BYTES_MAX, record -> pass(rows, from, record));
             }
-        }
-        if (next <= offset) {
-            throw new IllegalStateException("no batch after offset " + offset + " could be read");
-        }
-        offset = next;
+        });
         return offset < endOffset;
     }
 
@@ -85,13 +59,5 @@ public final class LogScan implements RecordLog.Scan {
         byte[] copy = new byte[bytes.remaining()];
         bytes.duplicate().get(copy);
         return copy;
-    }
-
-    private static ByteBuffer bytesOf(LogSlice slice) {
-        try {
-            return slice.read();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }

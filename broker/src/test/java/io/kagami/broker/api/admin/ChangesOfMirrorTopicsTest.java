@@ -9,6 +9,7 @@ import io.kagami.broker.api.coordinators.GroupApis;
 import io.kagami.broker.api.coordinators.GroupOptions;
 import io.kagami.broker.api.coordinators.TxnOptions;
 import io.kagami.broker.api.produce.ProduceHandler;
+import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Releases;
 import io.kagami.broker.core.group.GroupLimits;
@@ -16,12 +17,13 @@ import io.kagami.broker.mirror.ports.ClusterGroups;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.partition.TestNodes;
 import io.kagami.broker.peer.NoPeers;
 import io.kagami.broker.rpc.NodeCalls;
-import io.kagami.broker.time.Clocks;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
+import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.Api;
@@ -40,6 +42,7 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -187,10 +190,11 @@ class ChangesOfMirrorTopicsTest {
             throw new AssertionError(failure);
         });
         LogDirectory logs = FileLogDirectory.open(directory.resolve("data"), name -> LogOptions.DEFAULT, clock);
-        PartitionLoops loops = new PartitionLoops(2, (what, failure) -> {
+        PartitionLoops loops = new PartitionLoops(2, new DiskWatch(List.of(), System::nanoTime), (what, failure) -> {
             throw new AssertionError(what, failure);
         });
-        partitions = new PartitionTable(logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of);
+        partitions = new PartitionTable(
+                logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of, TestNodes.UNREGISTERED);
         partitions.phases((topic, partition) -> phase);
         cluster.prepare(partitions::follow);
         GroupApis groups = GroupApis.start(
@@ -199,12 +203,21 @@ class ChangesOfMirrorTopicsTest {
                 new NoPeers(),
                 GroupOptions.defaults(listener -> new HostPort("here", 9092)).with(GroupLimits.DEFAULT, 1, 600_000),
                 TxnOptions.DEFAULT,
-                Clocks.of(clock));
+                TestNodes.clocks(clock));
         groups.openTransactions();
         handlers.putAll(groups.handlers());
         handlers.putAll(MetadataApis.handlers(
                 cluster,
-                new MetadataOptions(listener -> new HostPort("here", 9092), false, 1, (short) 1, Map.of()),
+                new MetadataOptions(
+                        listener -> new HostPort("here", 9092),
+                        false,
+                        true,
+                        1,
+                        (short) 1,
+                        Map.of(),
+                        Map.of(),
+                        (wanted, together) -> Optional.empty(),
+                        Map.of()),
                 (topic, partition) -> true,
                 Admissions.in(directory)));
         handlers.put(ApiTable.PRODUCE, new ProduceHandler(partitions, groups.transactions(), 1 << 20, clock));
@@ -302,7 +315,7 @@ class ChangesOfMirrorTopicsTest {
 
     private void create(String name, String mirror) {
         Uuid id = Uuid.randomUuid();
-        cluster.createTopic(name, id, List.of(10), Map.of(), mirror, id)
+        cluster.createTopic(name, id, List.of(10), Map.of(), mirror, id, Placement.automatic(1))
                 .toCompletableFuture()
                 .join();
     }

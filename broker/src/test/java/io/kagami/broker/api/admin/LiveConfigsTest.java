@@ -6,6 +6,7 @@ import io.kagami.broker.api.Admissions;
 import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.HostPort;
+import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.config.ClientMetricsConfigs;
 import io.kagami.broker.core.cluster.Refusal;
@@ -204,7 +205,8 @@ class LiveConfigsTest {
     @Test
     void anExcludedTopicIsNamedAsPaused() {
         for (String topic : List.of("a1", "a2", "b")) {
-            cluster.createTopic(topic, Uuid.ZERO_UUID, List.of(0), Map.of(), "m", Uuid.ZERO_UUID)
+            cluster.createTopic(
+                            topic, Uuid.ZERO_UUID, List.of(0), Map.of(), "m", Uuid.ZERO_UUID, Placement.automatic(1))
                     .toCompletableFuture()
                     .join();
         }
@@ -298,7 +300,14 @@ class LiveConfigsTest {
 
     @Test
     void topicsFollowTheDefaultsOfTheBroker() {
-        cluster.createTopic("t", Uuid.ZERO_UUID, List.of(0), Map.of("segment.bytes", "2000000"), null, Uuid.ZERO_UUID)
+        cluster.createTopic(
+                        "t",
+                        Uuid.ZERO_UUID,
+                        List.of(0),
+                        Map.of("segment.bytes", "2000000"),
+                        null,
+                        Uuid.ZERO_UUID,
+                        Placement.automatic(1))
                 .toCompletableFuture()
                 .join();
         assertThat(told((byte) 2, "t", "retention.ms")).containsExactly("retention.ms=604800000 5 []");

@@ -6,6 +6,7 @@ import io.kagami.broker.api.Admissions;
 import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.HostPort;
+import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.coordinator.OffsetsTopic;
@@ -247,7 +248,7 @@ class MetadataApisTest {
     void aMirrorTopicIsNotDeletedAndTheOthersOfTheRequestAre() {
         Uuid id = Uuid.randomUuid();
         cluster.createMirror("west", Map.of());
-        cluster.createTopic("copied", id, List.of(0), Map.of(), "west", id)
+        cluster.createTopic("copied", id, List.of(0), Map.of(), "west", id, Placement.automatic(1))
                 .toCompletableFuture()
                 .join();
         create(false, topic("one", 1, 1), topic("two", 1, 1));
@@ -341,7 +342,7 @@ class MetadataApisTest {
                 .toCompletableFuture()
                 .join();
         metadata(12, true, "t1", "tmp", "other");
-        cluster.createTopic("t0", Uuid.ZERO_UUID, List.of(0), Map.of(), "m", Uuid.ZERO_UUID)
+        cluster.createTopic("t0", Uuid.ZERO_UUID, List.of(0), Map.of(), "m", Uuid.ZERO_UUID, Placement.automatic(1))
                 .toCompletableFuture()
                 .join();
         metadata(12, true, "t1");
@@ -468,10 +469,10 @@ class MetadataApisTest {
         cluster.createMirror("m", Map.of("bootstrap.servers", "a:1"))
                 .toCompletableFuture()
                 .join();
-        cluster.createTopic("mine", Uuid.ZERO_UUID, List.of(0), Map.of(), null, Uuid.ZERO_UUID)
+        cluster.createTopic("mine", Uuid.ZERO_UUID, List.of(0), Map.of(), null, Uuid.ZERO_UUID, Placement.automatic(1))
                 .toCompletableFuture()
                 .join();
-        cluster.createTopic("theirs", Uuid.ZERO_UUID, List.of(0), Map.of(), "m", Uuid.ZERO_UUID)
+        cluster.createTopic("theirs", Uuid.ZERO_UUID, List.of(0), Map.of(), "m", Uuid.ZERO_UUID, Placement.automatic(1))
                 .toCompletableFuture()
                 .join();
         IncrementalAlterConfigsRequestData body = new IncrementalAlterConfigsRequestData();
@@ -585,7 +586,8 @@ class MetadataApisTest {
                 .toCompletableFuture()
                 .join();
         Map<String, String> overrides = Map.of("retention.ms", "5");
-        cluster.createTopic("theirs", Uuid.ZERO_UUID, List.of(0), overrides, "m", Uuid.ZERO_UUID)
+        cluster.createTopic(
+                        "theirs", Uuid.ZERO_UUID, List.of(0), overrides, "m", Uuid.ZERO_UUID, Placement.automatic(1))
                 .toCompletableFuture()
                 .join();
         assertThat(replace("theirs", "min.insync.replicas=1").get(0))

@@ -26,6 +26,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.ElectionType;
@@ -85,7 +86,16 @@ class ReplicaApisTest {
         });
         handlers = MetadataApis.handlers(
                 cluster,
-                new MetadataOptions(name -> new HostPort("host-1", 9092), true, 2, (short) 3, Map.of()),
+                new MetadataOptions(
+                        name -> new HostPort("host-1", 9092),
+                        true,
+                        true,
+                        2,
+                        (short) 3,
+                        Map.of(),
+                        Map.of(),
+                        (wanted, together) -> Optional.empty(),
+                        Map.of()),
                 (topic, partition) -> true,
                 Admissions.in(directory));
         for (int id = 1; id <= 3; id++) {

@@ -1,6 +1,7 @@
 package io.kagami.broker.api.coordinators;
 
 import io.kagami.broker.api.HostPort;
+import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.coordinator.TxnCoordinator;
 import io.kagami.broker.core.cluster.ClusterImage;
@@ -10,9 +11,9 @@ import io.kagami.broker.mirror.ports.ClusterGroups;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.partition.TestNodes;
 import io.kagami.broker.peer.NoPeers;
 import io.kagami.broker.rpc.NodeCalls;
-import io.kagami.broker.time.Clocks;
 import io.kagami.log.Appended;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
@@ -103,7 +104,7 @@ final class GroupWorld implements AutoCloseable {
                         .with(limits, OFFSETS_PARTITIONS, 600_000)
                         .withStateBytesMax(stateBytesMax),
                 TxnOptions.DEFAULT,
-                Clocks.of(InstantSource.system()));
+                TestNodes.clocks(InstantSource.system()));
         apis.openTransactions();
     }
 
@@ -122,7 +123,14 @@ final class GroupWorld implements AutoCloseable {
     }
 
     TopicImage createTopic(String name, int count) {
-        return cluster.createTopic(name, Uuid.ZERO_UUID, Collections.nCopies(count, 0), Map.of(), null, Uuid.ZERO_UUID)
+        return cluster.createTopic(
+                        name,
+                        Uuid.ZERO_UUID,
+                        Collections.nCopies(count, 0),
+                        Map.of(),
+                        null,
+                        Uuid.ZERO_UUID,
+                        Placement.automatic(1))
                 .toCompletableFuture()
                 .join()
                 .topics()

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kagami.broker.api.HostPort;
+import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.coordinator.TxnTopic;
@@ -15,11 +16,12 @@ import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.partition.TestNodes;
 import io.kagami.broker.peer.NoPeers;
-import io.kagami.broker.time.Clocks;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
+import io.kagami.log.disk.DiskWatch;
 import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.records.BatchBuilder;
@@ -74,13 +76,15 @@ class LateMarkerTest {
             throw new AssertionError(failure);
         });
         logs = FileLogDirectory.open(directory.resolve("data"), name -> LogOptions.DEFAULT, InstantSource.system());
-        loops = new PartitionLoops(1, (what, failure) -> {
+        loops = new PartitionLoops(1, new DiskWatch(List.of(), System::nanoTime), (what, failure) -> {
             throw new AssertionError(what, failure);
         });
-        partitions = new PartitionTable(logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of);
+        partitions = new PartitionTable(
+                logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of, TestNodes.UNREGISTERED);
         cluster.prepare(partitions::follow);
         for (String topic : List.of("t", TxnTopic.NAME, OffsetsTopic.NAME)) {
-            get(cluster.createTopic(topic, Uuid.ZERO_UUID, List.of(0), Map.of(), null, Uuid.ZERO_UUID));
+            get(cluster.createTopic(
+                    topic, Uuid.ZERO_UUID, List.of(0), Map.of(), null, Uuid.ZERO_UUID, Placement.automatic(1)));
         }
     }
 
@@ -104,7 +108,7 @@ class LateMarkerTest {
                 new NoPeers(),
                 GroupOptions.defaults(listener -> new HostPort("localhost", 9092)),
                 TxnOptions.DEFAULT,
-                Clocks.of(InstantSource.system()));
+                TestNodes.clocks(InstantSource.system()));
         apis.openTransactions();
     }
 

@@ -84,7 +84,7 @@ class LocalGroupsTest {
     }
 
     private static Change to(long from, Committed to) {
-        return new Change(from, to);
+        return new Change(from, to, false, Integer.MAX_VALUE);
     }
 
     @Test
@@ -130,7 +130,7 @@ class LocalGroupsTest {
             assertThat(get(groups.standings(Set.of("t", "u"))))
                     .isEqualTo(Map.of("g", new Standing(Set.of("t"), Map.of(T0, five, other, six))));
             assertThat(get(groups.standings(Set.of("v")))).isEmpty();
-            assertThat(get(groups.commit("g", Map.of(T0, new Change(5, six, true)))))
+            assertThat(get(groups.commit("g", Map.of(T0, new Change(5, six, true, Integer.MAX_VALUE)))))
                     .containsExactly(T0);
         }
     }

@@ -16,8 +16,8 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.partition.TestNodes;
 import io.kagami.broker.peer.Peers;
-import io.kagami.broker.time.Clocks;
 import io.kagami.log.Appended;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
@@ -107,7 +107,7 @@ final class ReplicatedWorld implements AutoCloseable {
                 }),
                 GroupOptions.defaults(listener -> new HostPort("broker1", 9092)),
                 TxnOptions.DEFAULT,
-                Clocks.of(InstantSource.system()));
+                TestNodes.clocks(InstantSource.system()));
         apis.openTransactions();
     }
 

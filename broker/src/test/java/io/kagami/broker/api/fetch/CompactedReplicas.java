@@ -11,6 +11,7 @@ import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.Mirroring;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.cluster.TopicsOnlyImage;
 import io.kagami.broker.core.replication.ReadLease;
 import io.kagami.broker.partition.Cleanable;
 import io.kagami.broker.partition.DirectoryEvidence;
@@ -29,6 +30,7 @@ import io.kagami.log.LogView;
 import io.kagami.log.clean.CleaningFailed;
 import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Pace;
+import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.protocol.codec.SliceRecords;
 import io.kagami.protocol.records.BatchBuilder;
@@ -66,7 +68,7 @@ final class CompactedReplicas implements AutoCloseable {
     private static final LogOptions OPTIONS = new LogOptions(SEGMENT_BYTES, Long.MAX_VALUE, 0, 1 << 12)
             .with(new LogOptions.Compaction(true, DELETE_RETENTION_MS, 0, Long.MAX_VALUE, 0.01));
 
-    private record Image(Map<String, TopicImage> topics) implements ClusterImage {
+    private record Image(Map<String, TopicImage> topics) implements TopicsOnlyImage {
         @Override
         public long index() {
             return 1;
@@ -168,7 +170,8 @@ final class CompactedReplicas implements AutoCloseable {
     private void start(int id) {
         LogDirectory logs =
                 FileLogDirectory.open(directory(id), name -> OPTIONS, () -> Instant.ofEpochMilli(nowMs.get()));
-        PartitionLoops loops = new PartitionLoops(1, (what, failure) -> fatal.set(failure));
+        PartitionLoops loops = new PartitionLoops(
+                1, new DiskWatch(List.of(), System::nanoTime), (what, failure) -> fatal.set(failure));
         PartitionTable table = new PartitionTable(
                 logs,
                 loops,

@@ -39,7 +39,18 @@ class AdoptionPlanTest {
 
     private SourceLog log(String topic, int partition, Uuid id, int node) {
         SourceLog log = new SourceLog(
-                "/d" + node + "/" + topic + "-" + partition, topic, partition, id, node, 100, 3, 41, 10, 2, null);
+                "/d" + node + "/" + topic + "-" + partition,
+                topic,
+                partition,
+                id,
+                node,
+                100,
+                3,
+                41,
+                10,
+                2,
+                null,
+                List.of());
         logs.add(log);
         return log;
     }
@@ -143,7 +154,7 @@ class AdoptionPlanTest {
         log("t", 0, ID, 2);
         assertThat(only().verdict()).isEqualTo(Verdict.ADOPT);
         assertThat(plan(Map.of()).logs().get(0).path()).isEqualTo("/d2/t-0");
-        logs.add(new SourceLog("/e2/t-0", "t", 0, ID, 2, 1, 1, 1, 1, 1, null));
+        logs.add(new SourceLog("/e2/t-0", "t", 0, ID, 2, 1, 1, 1, 1, 1, null, List.of()));
         refused("in two directories");
     }
 
@@ -157,7 +168,7 @@ class AdoptionPlanTest {
         log("t", 0, Uuid.ZERO_UUID, 1);
         refused("has no topic id");
         logs.clear();
-        logs.add(new SourceLog("/d1/t-0", "t", 0, ID, 1, 1, 1, 1, 1, 1, "cannot be read: no"));
+        logs.add(new SourceLog("/d1/t-0", "t", 0, ID, 1, 1, 1, 1, 1, 1, "cannot be read: no", List.of()));
         refused("partition 0 cannot be read: no");
     }
 
@@ -171,8 +182,8 @@ class AdoptionPlanTest {
         removed = Set.of(OTHER);
         log("lost", 0, new Uuid(7, 7), 1);
         log("t", 4, new Uuid(7, 7), 1);
-        logs.add(
-                new SourceLog("/d1/x-0.1-delete", null, 0, Uuid.ZERO_UUID, 1, 1, -1, -1, 0, 0, "it was being deleted"));
+        logs.add(new SourceLog(
+                "/d1/x-0.1-delete", null, 0, Uuid.ZERO_UUID, 1, 1, -1, -1, 0, 0, "it was being deleted", List.of()));
         AdoptionPlan plan = plan(Map.of());
         assertThat(plan.logs()).hasSize(1);
         assertThat(plan.rows().stream().filter(row -> row.verdict() == Verdict.LEAVE))

@@ -220,7 +220,7 @@ class CommittedOffsetsTest {
         if (alive == null) {
             group.advance(ms);
         }
-        group.carryOut(group.shard.onExpiry("g", group.nowMs));
+        group.carryOut(group.shard.onExpiry("g", (owner, name, number) -> OffsetRetention.NO_DELAY, group.nowMs));
     }
 
     @Test

@@ -266,7 +266,10 @@ class FootprintTest {
             case 13 ->
                 driver.carryOut(
                         random.nextBoolean()
-                                ? driver.shard.onExpiry(group, driver.nowMs + 8 * DAY_MS)
+                                ? driver.shard.onExpiry(
+                                        group,
+                                        (owner, name, number) -> OffsetRetention.NO_DELAY,
+                                        driver.nowMs + 8 * DAY_MS)
                                 : driver.shard.onTopicsDeleted(Set.of("t"), driver.nowMs));
             case 14 -> driver.restart();
             case 15 -> driver.refuseAppends = random.nextInt(6) == 0 ? Errors.KAFKA_STORAGE_ERROR : Errors.NONE;

@@ -114,7 +114,9 @@ class GroupSimulationTest {
             case 2 -> driver.carryOut(driver.shard.onTopicsDeleted(Set.of("t"), driver.nowMs));
             case 3 -> driver.setClock(random.nextInt(-7_200_000, 7_200_000));
             case 4 -> driver.advance(24L * 3_600_000 * random.nextInt(9));
-            default -> driver.carryOut(driver.shard.onExpiry(group, driver.nowMs));
+            default ->
+                driver.carryOut(
+                        driver.shard.onExpiry(group, (owner, name, number) -> OffsetRetention.NO_DELAY, driver.nowMs));
         }
     }
 

@@ -270,8 +270,8 @@ final class ShardDriver {
     }
 
     ConsumerGroupHeartbeatResponseData beat(ConsumerGroupHeartbeatRequestData request) {
-        GroupShard.Heartbeat beat =
-                new GroupShard.Heartbeat(request, (short) 1, "client", "/127.0.0.1", "made-" + ++lastSuffix);
+        GroupShard.Heartbeat beat = new GroupShard.Heartbeat(
+                request, (short) 1, "client", "/127.0.0.1", "made-" + ++lastSuffix, topic -> true);
         return ask(
                 ConsumerGroupHeartbeatResponseData.class, (s, token, now) -> s.onConsumerHeartbeat(token, beat, now));
     }
@@ -303,7 +303,8 @@ final class ShardDriver {
 
     Errors askCommit(OffsetCommitRequestData request, int version) {
         OffsetCommitResponseData reply = ask(
-                OffsetCommitResponseData.class, (s, token, now) -> s.onCommit(token, request, (short) version, now));
+                OffsetCommitResponseData.class,
+                (s, token, now) -> s.onCommit(token, request, (short) version, null, now));
         return Errors.forCode(reply.topics().get(0).partitions().get(0).errorCode());
     }
 

@@ -12,8 +12,10 @@ import org.junit.jupiter.api.Test;
 class LedgerJsonTest {
     @Test
     void aReceiptThatDoesNotSayWhetherTheSourceAnsweredIsReadAsWellAsOneThatDoes() {
-        PartitionReceipt silent = new PartitionReceipt(0, 3, 10, 11, 12, 13, 14, 3, 300, 15, true, List.of(), null);
-        Receipt receipt = new Receipt("m", "t", Uuid.randomUuid(), 7, "s", 5, true, false, List.of(silent), List.of());
+        PartitionReceipt silent =
+                new PartitionReceipt(0, 3, 10, 11, 12, 13, 14, 3, 300, 15, true, List.of(), null, LeftOut.NONE);
+        Receipt receipt = new Receipt(
+                "m", "t", Uuid.randomUuid(), 7, "s", 5, true, false, List.of(silent), List.of(), List.of(), 0);
         String written = LedgerJson.write(receipt);
         assertThat(LedgerJson.readReceipt(written)).isEqualTo(receipt);
         String older = written.replace("\"sourceSilent\":true,", "");
@@ -24,7 +26,8 @@ class LedgerJsonTest {
 
     @Test
     void aReceiptNamesWhatWasLeftOutOnlyIfThereIsAny() {
-        PartitionReceipt whole = new PartitionReceipt(0, 3, 10, 11, 12, 13, 14, 3, 300, 15, false, List.of(), null);
+        PartitionReceipt whole =
+                new PartitionReceipt(0, 3, 10, 11, 12, 13, 14, 3, 300, 15, false, List.of(), null, LeftOut.NONE);
         Receipt receipt = new Receipt(
                 "m",
                 "t",
@@ -35,7 +38,9 @@ class LedgerJsonTest {
                 true,
                 false,
                 List.of(whole, whole.with(new LeftOut(2, 8))),
-                List.of());
+                List.of(),
+                List.of(),
+                0);
         String written = LedgerJson.write(receipt);
         assertThat(written).containsOnlyOnce("leftOut");
         assertThat(LedgerJson.readReceipt(written)).isEqualTo(receipt);

@@ -8,6 +8,7 @@ import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
 import io.kagami.log.LogView;
 import io.kagami.log.PartitionLog;
+import io.kagami.log.disk.FileDisk;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -29,7 +30,8 @@ class TruncationsTest {
 
     @BeforeEach
     void open(@TempDir Path path) {
-        directory = LogDirectories.open(List.of(path), name -> LogOptions.DEFAULT, InstantSource.system(), 1);
+        directory = LogDirectories.open(
+                new FileDisk(), List.of(path), name -> LogOptions.DEFAULT, InstantSource.system(), 1);
     }
 
     /** One batch for each epoch, from offset {@link #START}. */

@@ -3,6 +3,7 @@ package io.kagami.broker.mirror.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import java.lang.reflect.Proxy;
@@ -61,7 +62,8 @@ class EpochRaisesTest {
 
     @Test
     void raisesThatGatherBecomeFewChanges() {
-        get(cluster.createTopic("t", ID, Collections.nCopies(9000, 10), Map.of(), null, Uuid.ZERO_UUID));
+        get(cluster.createTopic(
+                "t", ID, Collections.nCopies(9000, 10), Map.of(), null, Uuid.ZERO_UUID, Placement.automatic(1)));
         long index = cluster.image().index();
         CompletableFuture<Void> gate = new CompletableFuture<>();
         EpochRaises raises = new EpochRaises(slow(gate));

@@ -3,13 +3,16 @@ package io.kagami.broker.mirror.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.partition.TestNodes;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
+import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.ports.LocalPartitions.Result;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -52,17 +55,18 @@ class LocalBrokerTest {
             throw new AssertionError(failure);
         });
         logs = FileLogDirectory.open(directory.resolve("data"), name -> LogOptions.DEFAULT, InstantSource.system());
-        loops = new PartitionLoops(1, (what, failure) -> {
+        loops = new PartitionLoops(1, new DiskWatch(List.of(), System::nanoTime), (what, failure) -> {
             throw new AssertionError(what, failure);
         });
-        partitions = new PartitionTable(logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of);
+        partitions = new PartitionTable(
+                logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of, TestNodes.UNREGISTERED);
         salvage = new SalvageLoop(partitions);
         cluster.prepare((before, after) -> {
             partitions.follow(before, after);
             beforePublishing.run();
         });
         get(cluster.createMirror("m", Map.of()));
-        get(cluster.createTopic("t", ID, List.of(10), Map.of(), "m", ID));
+        get(cluster.createTopic("t", ID, List.of(10), Map.of(), "m", ID, Placement.automatic(1)));
         get(cluster.setDesired("m", List.of("t"), Desired.STOPPED, Set.of()));
         get(partition().closeMirror());
     }

@@ -1,0 +1,44 @@
+package io.kagami.broker.partition;
+
+import io.kagami.log.LogSlice;
+import io.kagami.log.LogView;
+import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.RecordBatches;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Reads the log of an internal topic in bounded chunks, and verifies the checksums. */
+public final class CheckedBatches {
+    public static final int CHUNK_BYTES = 1 << 20;
+
+    /** The broker does not compress these batches, but Kafka's tools may have. */
+    public static final int INFLATED_BYTES_MAX = 64 << 20;
+
+    private CheckedBatches() {}
+
+    /** Passes on the batches of one chunk, and returns the offset of the next chunk. Each call advances or fails. */
+    public static long readChunk(LogView view, long offset, long endOffset, Consumer<BatchView> reader) {
+        Optional<LogSlice> found = view.read(Math.max(offset, view.startOffset()), endOffset, CHUNK_BYTES, true);
+        if (found.isEmpty()) {
+            return endOffset;
+        }
+        long next = offset;
+        try (LogSlice slice = found.get()) {
+            for (BatchView batch : RecordBatches.of(slice.read())) {
+                if (!batch.valid()) {
+                    throw new IllegalStateException(batch + " has a wrong checksum");
+                }
+                reader.accept(batch);
+                next = batch.lastOffset() + 1;
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        if (next <= offset) {
+            throw new IllegalStateException("no batch after offset " + offset + " could be read");
+        }
+        return next;
+    }
+}
