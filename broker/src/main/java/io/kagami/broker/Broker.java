@@ -14,7 +14,7 @@ import io.kagami.broker.api.fetch.FetchHandler;
 import io.kagami.broker.api.fetch.OffsetsHandler;
 import io.kagami.broker.api.fetch.RackAwareReader;
 import io.kagami.broker.api.guard.GuardedApis;
-import io.kagami.broker.api.guard.InterBrokerApis;
+import io.kagami.broker.api.mirrors.CommandTable;
 import io.kagami.broker.api.mirrors.HungDiskHandler;
 import io.kagami.broker.api.produce.ProduceHandler;
 import io.kagami.broker.api.security.MirrorAudit;
@@ -78,7 +78,6 @@ import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
-import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.SystemPlatform;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -147,6 +146,7 @@ public final class Broker implements AutoCloseable {
     private volatile LogDirectory dataDirectories;
     private volatile GroupApis coordinators;
     private volatile BrokerMirrors runningMirrors;
+    private CommandTable commands;
 
     private Broker(
             BrokerConfig config,
@@ -292,12 +292,11 @@ public final class Broker implements AutoCloseable {
                 config.security().controller().map(ListenerSecurityConfig::name).orElse(""),
                 bound::advertised,
                 clock);
-        Handler routed = new InterBrokerApis(
-                Apis.of(families(logs, moves, clocks, quorum))::apply,
-                config.cluster().interBrokerListener());
-        Handler audited = new MirrorAudit(routed, security.audit());
+        Handler routed = Apis.of(families(logs, moves, clocks, quorum))::apply;
+        Handler audited = new MirrorAudit(routed, security.audit(), commands::auditEvent);
         disks.connect(runningMirrors.calls());
-        Handler authorized = security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image) : audited;
+        Handler authorized =
+                security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image, commands::guard) : audited;
         apis.set(new ClientQuotas(authorized, () -> cluster.image().security(), registry));
         network.serve(quorum.onControllerListener(authorized)::handle);
         bound.writePorts();
@@ -477,11 +476,6 @@ public final class Broker implements AutoCloseable {
                 ApiKeys.ALTER_REPLICA_LOG_DIRS.id,
                 (Handler) directories::alter));
         families.add(quorum.handlers());
-        families.add(Map.of(
-                PrivateApi.NODE_MESSAGES.key(),
-                ClusterNetwork::refuseNodeMessages,
-                PrivateApi.POLL_NODE_MESSAGES.key(),
-                ClusterNetwork::refuseNodeMessages));
         families.add(groups.handlers());
         SecurityWriter securityWriter = new SecurityWriter(cluster, security.audit());
         families.add(SecurityApis.handlers(securityWriter, security.authorizer().isPresent()));
@@ -503,11 +497,13 @@ public final class Broker implements AutoCloseable {
         partitions.phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
         groups.openTransactions();
-        families.add(HungDiskHandler.around(
-                mirrors.handlers(admission),
-                config.nodeId(),
-                id -> cluster.applied().brokers().isActive(id),
-                hungDisks));
+        commands = new CommandTable(
+                cluster,
+                HungDiskHandler.around(
+                        config.nodeId(), id -> cluster.applied().brokers().isActive(id), hungDisks),
+                config.cluster().interBrokerListener(),
+                mirrors.handlers(admission));
+        families.add(commands.handlers());
         families.add(MetadataApis.handlers(
                 cluster,
                 new MetadataOptions(

@@ -46,8 +46,8 @@ public final class PrivateMessages {
             this.request = request;
             this.body = body;
             if (body != null && !type().isInstance(body)) {
-                throw new IllegalArgumentException(
-                        api.wireName() + " needs a " + type() + ", not a " + body.getClass());
+                throw new IllegalArgumentException(api.wireName() + (request ? " request" : " response") + " is a "
+                        + type().getSimpleName() + ", not a " + body.getClass().getSimpleName());
             }
         }
 

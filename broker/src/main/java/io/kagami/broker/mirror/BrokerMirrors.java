@@ -1,7 +1,8 @@
 package io.kagami.broker.mirror;
 
-import io.kagami.broker.api.Handler;
+import io.kagami.broker.api.mirrors.CommandTable;
 import io.kagami.broker.api.mirrors.InspectionHandler;
+import io.kagami.broker.api.mirrors.LedgerHandler;
 import io.kagami.broker.api.mirrors.MirrorHandler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.coordinator.CoordinatorGroups;
@@ -9,7 +10,6 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.OffsetRetention;
-import io.kagami.broker.mirror.ledger.LedgerHandler;
 import io.kagami.broker.mirror.ledger.LedgerStore;
 import io.kagami.broker.mirror.ports.ClusterGroups;
 import io.kagami.broker.mirror.ports.LocalBroker;
@@ -32,12 +32,9 @@ import io.kagami.mirror.runtime.RunningMirrors;
 import io.kagami.mirror.status.CoordinatorCalls;
 import io.kagami.mirror.status.LeaderCalls;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
-import io.kagami.protocol.PrivateApi;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -218,15 +215,13 @@ public final class BrokerMirrors implements AutoCloseable {
         }
     }
 
-    /** Of the private mirror RPCs, by api key. */
-    public Map<Short, Handler> handlers(ConfigAdmission admission) {
-        Map<Short, Handler> handlers = new HashMap<>(new MirrorHandler(cluster, engine, admission).handlers());
-        handlers.putAll(new InspectionHandler(cluster, inspections, admission, partitions::fullDisks, verifier::verify)
-                .handlers());
-        handlers.put(PrivateApi.NODE_CALLS.key(), calls::handle);
-        handlers.put(PrivateApi.READ_MIRROR_LEDGER.key(), new LedgerHandler(cluster, ledger));
-        handlers.putAll(new StateHandler(cluster, states, local).handlers());
-        return Map.copyOf(handlers);
+    public CommandTable.Handlers handlers(ConfigAdmission admission) {
+        return new CommandTable.Handlers(
+                new MirrorHandler(cluster, engine, admission),
+                new InspectionHandler(cluster, inspections, admission, partitions::fullDisks, verifier::verify),
+                new LedgerHandler(cluster, ledger),
+                new StateHandler(cluster, states, local).handlers(),
+                calls::handle);
     }
 
     /** Ends fetching; what is on its way into the logs still gets there. */

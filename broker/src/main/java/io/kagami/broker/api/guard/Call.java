@@ -27,7 +27,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /** A request on its way through a guard to its handler. */
-record Call(Request request, Session session, Access access, ClusterImage image, Handler handler) {
+public record Call(Request request, Session session, Access access, ClusterImage image, Handler handler) {
     static final short TOPIC_DENIED = Errors.TOPIC_AUTHORIZATION_FAILED.code();
     static final short GROUP_DENIED = Errors.GROUP_AUTHORIZATION_FAILED.code();
 

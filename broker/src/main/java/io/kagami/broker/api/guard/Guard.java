@@ -7,7 +7,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** The authorization check of one API. */
-interface Guard {
+public interface Guard {
     CompletionStage<ApiMessage> check(Call call);
 
     /** Declares that the API needs no right. */

@@ -19,6 +19,7 @@ import io.kagami.protocol.Request;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.EndTxnRequestData;
@@ -31,11 +32,12 @@ import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Passes every request through the guard of its API. */
 public final class GuardedApis implements Handler {
-    private final Map<Short, Guard> guards = guardsOf(ApiTable.SUPPORTED);
+    private final Map<Short, Guard> guards;
     private final Handler next;
     private final Supplier<ClusterImage> image;
 
-    public GuardedApis(Handler next, Supplier<ClusterImage> image) {
+    public GuardedApis(Handler next, Supplier<ClusterImage> image, Function<PrivateApi, Guard> privateGuards) {
+        this.guards = guardsOf(ApiTable.SUPPORTED, privateGuards);
         this.next = next;
         this.image = image;
     }
@@ -46,10 +48,10 @@ public final class GuardedApis implements Handler {
     }
 
     /** Throws IllegalStateException if one of the APIs declares no check. */
-    static Map<Short, Guard> guardsOf(List<Api> apis) {
+    static Map<Short, Guard> guardsOf(List<Api> apis, Function<PrivateApi, Guard> privateGuards) {
         return apis.stream().collect(Collectors.toUnmodifiableMap(Api::key, api -> {
             PrivateApi mirrorApi = PrivateApi.find(api.key());
-            return mirrorApi == null ? guardOf(ApiKeys.forId(api.key())) : MirrorGuards.of(mirrorApi);
+            return mirrorApi == null ? guardOf(ApiKeys.forId(api.key())) : privateGuards.apply(mirrorApi);
         }));
     }
 

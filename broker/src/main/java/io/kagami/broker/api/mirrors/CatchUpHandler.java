@@ -5,13 +5,12 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.coordinator.CurrentImage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.net.Session;
-import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
-import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
-import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.MirrorRequest;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.Request;
 import java.util.List;
@@ -31,18 +30,15 @@ final class CatchUpHandler implements Handler {
     private final CurrentImage currentImage;
     private final Handler handler;
 
-    CatchUpHandler(Cluster cluster, Handler handler) {
+    CatchUpHandler(Cluster cluster, CurrentImage currentImage, Handler handler) {
         this.cluster = cluster;
-        this.currentImage = new CurrentImage(cluster);
+        this.currentImage = currentImage;
         this.handler = handler;
     }
 
     @Override
     public CompletionStage<ApiMessage> handle(Request request, Session session) {
         ClusterImage image = cluster.image();
-        if (image.brokers().singleNode()) {
-            return handler.handle(request, session);
-        }
         Body body = ((PrivateMessage) request.body()).body();
         boolean mayBeStale = body instanceof DeleteClusterMirrorRequest
                 || body instanceof ListClusterMirrorsRequest
@@ -60,14 +56,8 @@ final class CatchUpHandler implements Handler {
     }
 
     private static List<String> named(Body body) {
-        if (body instanceof MirrorTopicsRequest topics) {
-            return List.of(topics.mirror());
-        }
-        if (body instanceof PlanClusterMirrorRequest plan) {
-            return List.of(plan.start().mirror());
-        }
-        if (body instanceof AlterClusterMirrorRequest alteration) {
-            return List.of(alteration.mirror());
+        if (body instanceof MirrorRequest request && !(body instanceof CreateClusterMirrorRequest)) {
+            return List.of(request.mirror());
         }
         return body instanceof DescribeClusterMirrorsRequest description ? description.mirrors() : List.of();
     }

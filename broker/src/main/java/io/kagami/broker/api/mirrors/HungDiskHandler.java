@@ -23,15 +23,12 @@ import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
-import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.IntPredicate;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -46,19 +43,6 @@ public final class HungDiskHandler implements Handler {
     private static final long POLL_MS = 1_000;
     /** Longer than a check waits for the source, and shorter than the CLI's request timeout. */
     static final long PATIENCE_MS = 15_000;
-
-    private static final Set<PrivateApi> COMMANDS = EnumSet.of(
-            PrivateApi.CREATE_CLUSTER_MIRROR,
-            PrivateApi.ALTER_CLUSTER_MIRROR,
-            PrivateApi.DELETE_CLUSTER_MIRROR,
-            PrivateApi.START_MIRROR_TOPICS,
-            PrivateApi.STOP_MIRROR_TOPICS,
-            PrivateApi.PAUSE_MIRROR_TOPICS,
-            PrivateApi.RESUME_MIRROR_TOPICS,
-            PrivateApi.RECOVER_MIRROR_TOPICS,
-            PrivateApi.LIST_CLUSTER_MIRRORS,
-            PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
-            PrivateApi.CHECK_CLUSTER_MIRROR);
 
     private final Handler handler;
     private final int nodeId;
@@ -75,18 +59,9 @@ public final class HungDiskHandler implements Handler {
         this.later = later;
     }
 
-    /**
-     * Wraps the handlers of mirror commands, and keeps the others.
-     *
-     * @param active whether a node is an unfenced broker
-     */
-    public static Map<Short, Handler> around(
-            Map<Short, Handler> handlers, int nodeId, IntPredicate active, HungDisks disks) {
-        Executor later = Tasks.delayed(POLL_MS);
-        Map<Short, Handler> wrapped = new HashMap<>(handlers);
-        COMMANDS.forEach(api ->
-                wrapped.put(api.key(), new HungDiskHandler(handlers.get(api.key()), nodeId, active, disks, later)));
-        return Map.copyOf(wrapped);
+    /** @param active whether a node is an unfenced broker */
+    public static UnaryOperator<Handler> around(int nodeId, IntPredicate active, HungDisks disks) {
+        return handler -> new HungDiskHandler(handler, nodeId, active, disks, Tasks.delayed(POLL_MS));
     }
 
     @Override

@@ -1,11 +1,9 @@
 package io.kagami.broker.api.mirrors;
 
-import io.kagami.broker.api.Handler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.QuorumHealth;
 import io.kagami.broker.core.cluster.ClusterRules;
 import io.kagami.broker.core.replication.FullDisks;
-import io.kagami.broker.net.ErrorResponses;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.Permit;
@@ -13,7 +11,6 @@ import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.runtime.Inspections;
-import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
@@ -24,8 +21,6 @@ import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.PrivateMessage;
-import io.kagami.protocol.PrivateMessages;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -62,29 +57,11 @@ public final class InspectionHandler {
         this.records = records;
     }
 
-    /** By api key. */
-    public Map<Short, Handler> handlers() {
-        return Map.ofEntries(
-                handler(PrivateApi.PLAN_CLUSTER_MIRROR, PlanClusterMirrorRequest.class, this::plan),
-                handler(PrivateApi.CHECK_CLUSTER_MIRROR, MirrorTopicsRequest.class, this::check),
-                handler(PrivateApi.VERIFY_MIRROR_TOPICS, MirrorTopicsRequest.class, this::verify),
-                handler(PrivateApi.VERIFY_MIRROR_RECORDS, VerifyMirrorRecordsRequest.class, records::apply));
+    CompletionStage<VerifyMirrorRecordsResponse> verifyRecords(VerifyMirrorRecordsRequest request) {
+        return records.apply(request);
     }
 
-    private <B> Map.Entry<Short, Handler> handler(
-            PrivateApi api, Class<B> type, Function<B, CompletionStage<? extends Body>> work) {
-        Handler handler = (request, session) -> CompletableFuture.completedFuture(
-                        type.cast(((PrivateMessage) request.body()).body()))
-                .thenCompose(body -> work.apply(body).<Body>thenApply(response -> response))
-                .exceptionally(failure -> {
-                    Refused refused = MirrorHandler.refusal(api, failure);
-                    return ErrorResponses.ofMirror(api, refused.errorCode(), refused.getMessage());
-                })
-                .thenApply(response -> PrivateMessages.response(api, response));
-        return Map.entry(api.key(), new CatchUpHandler(cluster, handler));
-    }
-
-    private CompletionStage<PlanClusterMirrorResponse> plan(PlanClusterMirrorRequest request) {
+    CompletionStage<PlanClusterMirrorResponse> plan(PlanClusterMirrorRequest request) {
         String mirror = request.start().mirror();
         Set<Permit> permits = MirrorHandler.permits(
                 PrivateApi.PLAN_CLUSTER_MIRROR,
@@ -120,7 +97,7 @@ public final class InspectionHandler {
                 findings);
     }
 
-    private CompletionStage<CheckClusterMirrorResponse> check(MirrorTopicsRequest request) {
+    CompletionStage<CheckClusterMirrorResponse> check(MirrorTopicsRequest request) {
         List<String> options = request.options();
         if (options.size() != 1 || !options.get(0).matches(MirrorTopicsRequest.MAX_LAG_OPTION + "\\d{1,15}")) {
             throw new Refused(
@@ -149,7 +126,7 @@ public final class InspectionHandler {
         });
     }
 
-    private CompletionStage<VerifyMirrorTopicsResponse> verify(MirrorTopicsRequest request) {
+    CompletionStage<VerifyMirrorTopicsResponse> verify(MirrorTopicsRequest request) {
         MirrorHandler.permits(PrivateApi.VERIFY_MIRROR_TOPICS, request.options(), Set.of());
         return inspections.verify(request.mirror(), selection(request));
     }

@@ -1,6 +1,5 @@
 package io.kagami.broker.api.mirrors;
 
-import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.Repeats;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
@@ -9,7 +8,6 @@ import io.kagami.broker.coordinator.CurrentImage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.security.Access;
-import io.kagami.broker.net.Session;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.MirrorEngine;
 import io.kagami.mirror.MirrorSpec;
@@ -22,7 +20,6 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
-import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
@@ -36,31 +33,24 @@ import io.kagami.protocol.MirrorMessages.MirroredCut;
 import io.kagami.protocol.MirrorMessages.MirroredPosition;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.PrivateMessage;
-import io.kagami.protocol.PrivateMessages;
-import io.kagami.protocol.Request;
 import io.kagami.protocol.acl.AclResource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The private mirror RPCs, version 0: Create-, Alter-, Delete-, Start-, Stop-, Pause-, Resume-, Recover-, List- and DescribeClusterMirrors. A request whose
- * topics partly fail answers with error NONE and the topics' own errors; one that fails as a whole has the error at the top. Not yet: rights.
+ * The commands that manage mirrors. If only some topics of a request fail, the response has the error NONE and the errors of those topics.
  */
 public final class MirrorHandler {
     private static final Logger LOG = LoggerFactory.getLogger(MirrorHandler.class);
@@ -77,64 +67,40 @@ public final class MirrorHandler {
         this.engine = engine;
     }
 
-    /** By api key. */
-    public Map<Short, Handler> handlers() {
-        Map<Short, Handler> handlers = new HashMap<>();
-        handlers.put(PrivateApi.CREATE_CLUSTER_MIRROR.key(), changing(PrivateApi.CREATE_CLUSTER_MIRROR, this::create));
-        handlers.put(PrivateApi.ALTER_CLUSTER_MIRROR.key(), (request, session) -> changing(
-                        PrivateApi.ALTER_CLUSTER_MIRROR, body -> alter(body, session.access()))
-                .handle(request, session));
-        handlers.put(PrivateApi.DELETE_CLUSTER_MIRROR.key(), changing(PrivateApi.DELETE_CLUSTER_MIRROR, this::delete));
-        handlers.put(
-                PrivateApi.START_MIRROR_TOPICS.key(),
-                topics(
-                        PrivateApi.START_MIRROR_TOPICS,
-                        EnumSet.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY, Permit.DRY_RUN),
-                        engine::start));
-        handlers.put(PrivateApi.STOP_MIRROR_TOPICS.key(), changing(PrivateApi.STOP_MIRROR_TOPICS, this::stop));
-        handlers.put(
-                PrivateApi.PAUSE_MIRROR_TOPICS.key(),
-                topics(
-                        PrivateApi.PAUSE_MIRROR_TOPICS,
-                        EnumSet.noneOf(Permit.class),
-                        (mirror, topics, exclude, permits) -> engine.pause(mirror, topics, exclude)));
-        handlers.put(
-                PrivateApi.RESUME_MIRROR_TOPICS.key(),
-                topics(
-                        PrivateApi.RESUME_MIRROR_TOPICS,
-                        EnumSet.noneOf(Permit.class),
-                        (mirror, topics, exclude, permits) -> engine.resume(mirror, topics, exclude)));
-        handlers.put(
-                PrivateApi.RECOVER_MIRROR_TOPICS.key(),
-                topics(
-                        PrivateApi.RECOVER_MIRROR_TOPICS,
-                        EnumSet.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY, Permit.ACCEPT_CONFIG),
-                        engine::recover));
-        handlers.put(PrivateApi.LIST_CLUSTER_MIRRORS.key(), this::list);
-        handlers.put(PrivateApi.DESCRIBE_CLUSTER_MIRRORS.key(), this::describe);
-        handlers.replaceAll((key, handler) -> new CatchUpHandler(cluster, handler));
-        return handlers;
+    CompletionStage<MirrorResponse> start(MirrorTopicsRequest request) {
+        Set<Permit> permits = validate(
+                PrivateApi.START_MIRROR_TOPICS,
+                request,
+                Permit.TRUNCATE_LOCAL,
+                Permit.FROM_SCRATCH,
+                Permit.RECOPY,
+                Permit.DRY_RUN);
+        return sorted(engine.start(request.mirror(), request.topics(), request.exclude(), permits));
     }
 
-    private interface TopicsCall {
-        CompletionStage<List<TopicResult>> run(
-                String mirror, List<String> topics, List<String> exclude, Set<Permit> permits);
+    CompletionStage<MirrorResponse> pause(MirrorTopicsRequest request) {
+        validate(PrivateApi.PAUSE_MIRROR_TOPICS, request);
+        return sorted(engine.pause(request.mirror(), request.topics(), request.exclude()));
     }
 
-    private Handler topics(PrivateApi api, Set<Permit> possible, TopicsCall call) {
-        return changing(api, body -> {
-            MirrorTopicsRequest request = withTopics(body);
-            return call.run(
-                            request.mirror(),
-                            request.topics(),
-                            request.exclude(),
-                            permits(api, request.options(), possible))
-                    .thenApply(results -> sorted(results, List.of()));
-        });
+    CompletionStage<MirrorResponse> resume(MirrorTopicsRequest request) {
+        validate(PrivateApi.RESUME_MIRROR_TOPICS, request);
+        return sorted(engine.resume(request.mirror(), request.topics(), request.exclude()));
     }
 
-    private CompletionStage<MirrorResponse> stop(Body body) {
-        MirrorTopicsRequest request = withTopics(body);
+    CompletionStage<MirrorResponse> recover(MirrorTopicsRequest request) {
+        Set<Permit> permits = validate(
+                PrivateApi.RECOVER_MIRROR_TOPICS,
+                request,
+                Permit.TRUNCATE_LOCAL,
+                Permit.FROM_SCRATCH,
+                Permit.RECOPY,
+                Permit.ACCEPT_CONFIG);
+        return sorted(engine.recover(request.mirror(), request.topics(), request.exclude(), permits));
+    }
+
+    CompletionStage<MirrorResponse> stop(MirrorTopicsRequest request) {
+        requireTopics(request);
         List<String> options = new ArrayList<>();
         long timeoutMs = Drain.WAIT_MS;
         for (String option : request.options()) {
@@ -150,13 +116,20 @@ public final class MirrorHandler {
                 .thenApply(response -> sorted(response.topics(), response.warnings()));
     }
 
-    private static MirrorTopicsRequest withTopics(Body body) {
-        MirrorTopicsRequest request = (MirrorTopicsRequest) body;
+    private static Set<Permit> validate(PrivateApi api, MirrorTopicsRequest request, Permit... possible) {
+        requireTopics(request);
+        return permits(api, request.options(), Set.of(possible));
+    }
+
+    private static void requireTopics(MirrorTopicsRequest request) {
         if (request.topics().isEmpty()) {
             throw new Refused(
                     Errors.INVALID_REQUEST.code(), "No topics were specified: pass topic names, patterns or all.");
         }
-        return request;
+    }
+
+    private static CompletionStage<MirrorResponse> sorted(CompletionStage<List<TopicResult>> results) {
+        return results.thenApply(topics -> sorted(topics, List.of()));
     }
 
     private static MirrorResponse sorted(List<TopicResult> results, List<String> warnings) {
@@ -187,35 +160,12 @@ public final class MirrorHandler {
         return permits;
     }
 
-    /** A refusal becomes an answer; anything else is a bug and stays one, but it is answered. */
-    private static Handler changing(PrivateApi api, Function<Body, CompletionStage<MirrorResponse>> work) {
-        return (request, session) -> {
-            CompletionStage<MirrorResponse> outcome;
-            try {
-                outcome = work.apply(body(request));
-            } catch (Refused e) {
-                outcome = CompletableFuture.failedFuture(e);
-            }
-            return outcome.exceptionally(failure -> refused(api, failure))
-                    .thenApply(answer -> (ApiMessage) PrivateMessages.response(api, answer));
-        };
-    }
-
-    private static Body body(Request request) {
-        return ((PrivateMessage) request.body()).body();
-    }
-
-    private static MirrorResponse refused(PrivateApi api, Throwable failure) {
-        Refused refused = refusal(api, failure);
-        return new MirrorResponse(refused.errorCode(), refused.getMessage(), List.of(), List.of());
-    }
-
     static Refused refusal(PrivateApi api, Throwable failure) {
         Throwable cause = Causes.of(failure);
         if (cause instanceof Refused refused) {
             return refused;
         }
-        // mostly the source: what it said is the best answer there is
+        // Most such failures come from the source, whose message is the best explanation.
         LOG.atWarn()
                 .addKeyValue("api", api)
                 .addKeyValue("reason", cause.toString())
@@ -228,8 +178,7 @@ public final class MirrorHandler {
                 text);
     }
 
-    private CompletionStage<MirrorResponse> create(Body body) {
-        CreateClusterMirrorRequest request = (CreateClusterMirrorRequest) body;
+    CompletionStage<MirrorResponse> create(CreateClusterMirrorRequest request) {
         return admission.inOrder(() -> {
             ConfigAdmission.Admitted admitted = admission.admit(request.mirror(), Map.of(), request.configs(), false);
             return cluster.createMirror(request.mirror(), admitted.changes())
@@ -238,8 +187,7 @@ public final class MirrorHandler {
     }
 
     /** The change is checked against the stored configuration, so this node must first have applied all earlier changes. */
-    private CompletionStage<MirrorResponse> alter(Body body, Access access) {
-        AlterClusterMirrorRequest request = (AlterClusterMirrorRequest) body;
+    CompletionStage<MirrorResponse> alter(AlterClusterMirrorRequest request, Access access) {
         Changes wanted = (keys, now, changes) -> {
             changes.putAll(request.changes());
             return Optional.empty();
@@ -255,8 +203,8 @@ public final class MirrorHandler {
                         List.of()));
     }
 
-    private CompletionStage<MirrorResponse> delete(Body body) {
-        String mirror = ((DeleteClusterMirrorRequest) body).mirror();
+    CompletionStage<MirrorResponse> delete(DeleteClusterMirrorRequest request) {
+        String mirror = request.mirror();
         ClusterImage image = cluster.image();
         if (!image.mirrors().containsKey(mirror)) {
             throw unknown(mirror);
@@ -275,11 +223,11 @@ public final class MirrorHandler {
                 .thenApply(done -> new MirrorResponse((short) 0, null, List.of(), List.of()));
     }
 
-    private CompletionStage<ApiMessage> list(Request request, Session session) {
+    CompletionStage<ListClusterMirrorsResponse> list(Access access) {
         ClusterImage image = cluster.image();
         List<CompletableFuture<MirrorListing>> listings = new ArrayList<>();
         for (MirrorSpec spec : image.mirrors().values()) {
-            if (!isVisible(session, spec.name())) {
+            if (!isVisible(access, spec.name())) {
                 continue;
             }
             long topics = image.topics().values().stream()
@@ -295,32 +243,29 @@ public final class MirrorHandler {
                     .toCompletableFuture());
         }
         return CompletableFuture.allOf(listings.toArray(CompletableFuture<?>[]::new))
-                .thenApply(all -> PrivateMessages.response(
-                        PrivateApi.LIST_CLUSTER_MIRRORS,
-                        new ListClusterMirrorsResponse(
-                                (short) 0,
-                                null,
-                                listings.stream()
-                                        .map(CompletableFuture::join)
-                                        .sorted(Comparator.comparing(MirrorListing::mirror))
-                                        .toList())));
+                .thenApply(all -> new ListClusterMirrorsResponse(
+                        (short) 0,
+                        null,
+                        listings.stream()
+                                .map(CompletableFuture::join)
+                                .sorted(Comparator.comparing(MirrorListing::mirror))
+                                .toList()));
     }
 
-    private CompletionStage<ApiMessage> describe(Request request, Session session) {
-        DescribeClusterMirrorsRequest question = (DescribeClusterMirrorsRequest) body(request);
-        List<String> asked = Repeats.limit(question.mirrors());
+    CompletionStage<DescribeClusterMirrorsResponse> describe(DescribeClusterMirrorsRequest request, Access access) {
+        List<String> requested = Repeats.limit(request.mirrors());
         List<String> names =
-                new ArrayList<>(asked.isEmpty() ? cluster.image().mirrors().keySet() : asked);
-        names.removeIf(name -> !isVisible(session, name));
+                new ArrayList<>(requested.isEmpty() ? cluster.image().mirrors().keySet() : requested);
+        names.removeIf(name -> !isVisible(access, name));
         names.sort(null);
         List<CompletableFuture<MirrorDescription>> descriptions = new ArrayList<>();
         for (String name : names) {
-            descriptions.add(describeOne(name, question)
+            descriptions.add(describeOne(name, request)
                     .exceptionally(failure -> notDescribed(name, failure))
                     .toCompletableFuture());
         }
         return CompletableFuture.allOf(descriptions.toArray(CompletableFuture<?>[]::new))
-                .thenCompose(all -> remembered(question))
+                .thenCompose(all -> remembered(request))
                 .thenApply(remembered -> new DescribeClusterMirrorsResponse(
                         (short) 0,
                         null,
@@ -331,13 +276,7 @@ public final class MirrorHandler {
                                 .toList(),
                         remembered.stream()
                                 .flatMap(each -> each.cuts().stream())
-                                .toList()))
-                // without its positions the answer would say that there are none
-                .exceptionally(failure -> {
-                    Refused refused = refusal(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, failure);
-                    return new DescribeClusterMirrorsResponse(refused.errorCode(), refused.getMessage(), List.of());
-                })
-                .thenApply(answer -> PrivateMessages.response(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, answer));
+                                .toList()));
     }
 
     private CompletionStage<MirrorDescription> describeOne(String name, DescribeClusterMirrorsRequest request) {
@@ -350,17 +289,17 @@ public final class MirrorHandler {
     /** Of one partition. */
     private record Remembered(Optional<MirroredPosition> position, List<MirroredCut> cuts) {}
 
-    /** Where mirrors of these topics from that cluster ended here, and what was cut here. */
-    private CompletionStage<List<Remembered>> remembered(DescribeClusterMirrorsRequest question) {
-        if (question.sourceClusterId() == null || question.topicIds().isEmpty()) {
+    /** The last mirrored positions of the requested topics from the given cluster, and the truncations of their logs. */
+    private CompletionStage<List<Remembered>> remembered(DescribeClusterMirrorsRequest request) {
+        if (request.sourceClusterId() == null || request.topicIds().isEmpty()) {
             return CompletableFuture.completedFuture(List.of());
         }
-        Set<Uuid> ids = Set.copyOf(question.topicIds());
+        Set<Uuid> ids = Set.copyOf(request.topicIds());
         List<CompletableFuture<Remembered>> lookups = new ArrayList<>();
         for (TopicImage topic : cluster.image().topics().values()) {
             for (int p = 0; ids.contains(topic.id()) && p < topic.partitions(); p++) {
                 int partition = p;
-                lookups.add(engine.memory(question.sourceClusterId(), topic.id(), partition)
+                lookups.add(engine.memory(request.sourceClusterId(), topic.id(), partition)
                         .thenApply(found -> remembered(topic.id(), partition, found))
                         .toCompletableFuture());
             }
@@ -396,11 +335,11 @@ public final class MirrorHandler {
                 List.of());
     }
 
-    private static Refused unknown(String mirror) {
+    static Refused unknown(String mirror) {
         return new Refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror '" + mirror + "'.");
     }
 
-    private static boolean isVisible(Session session, String mirror) {
-        return session.access().allows(AclOperation.DESCRIBE, AclResource.CLUSTER_MIRROR, mirror);
+    private static boolean isVisible(Access access, String mirror) {
+        return access.allows(AclOperation.DESCRIBE, AclResource.CLUSTER_MIRROR, mirror);
     }
 }

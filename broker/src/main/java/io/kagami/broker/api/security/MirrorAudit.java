@@ -7,24 +7,24 @@ import io.kagami.mirror.MirrorKey;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
-import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
-import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.MirrorRequest;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
-import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
-import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
-import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
+import io.kagami.protocol.MirrorMessages.ResponseBody;
 import io.kagami.protocol.MirrorResource;
+import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.Request;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
@@ -43,10 +43,15 @@ public final class MirrorAudit implements Handler {
 
     private final Handler next;
     private final AuditLog audit;
+    private final Map<PrivateApi, String> events = new EnumMap<>(PrivateApi.class);
 
-    public MirrorAudit(Handler next, AuditLog audit) {
+    /** @param eventOf returns null for an API that is not audited */
+    public MirrorAudit(Handler next, AuditLog audit, Function<PrivateApi, String> eventOf) {
         this.next = next;
         this.audit = audit;
+        for (PrivateApi api : PrivateApi.values()) {
+            events.put(api, eventOf.apply(api));
+        }
     }
 
     @Override
@@ -82,32 +87,9 @@ public final class MirrorAudit implements Handler {
     }
 
     /** Null for a request that is never audited. */
-    private static String event(ApiMessage request) {
+    private String event(ApiMessage request) {
         if (request instanceof PrivateMessage message) {
-            return switch (message.api()) {
-                case CREATE_CLUSTER_MIRROR -> "mirror.create";
-                case ALTER_CLUSTER_MIRROR -> "mirror.alter";
-                case DELETE_CLUSTER_MIRROR -> "mirror.delete";
-                case START_MIRROR_TOPICS -> "mirror.start";
-                case STOP_MIRROR_TOPICS -> "mirror.stop";
-                case PAUSE_MIRROR_TOPICS -> "mirror.pause";
-                case RESUME_MIRROR_TOPICS -> "mirror.resume";
-                case RECOVER_MIRROR_TOPICS -> "mirror.recover";
-                case WRITE_MIRROR_STATES -> "mirror.write-states";
-                case PLAN_CLUSTER_MIRROR -> "mirror.plan";
-                case CHECK_CLUSTER_MIRROR,
-                        VERIFY_MIRROR_TOPICS,
-                        VERIFY_MIRROR_RECORDS,
-                        LIST_CLUSTER_MIRRORS,
-                        DESCRIBE_CLUSTER_MIRRORS,
-                        READ_MIRROR_LEDGER,
-                        READ_MIRROR_STATES,
-                        READ_MIRROR_OFFSETS,
-                        NODE_MESSAGES,
-                        POLL_NODE_MESSAGES,
-                        NODE_CALLS,
-                        BUMP_LEADER_EPOCHS -> null;
-            };
+            return events.get(message.api());
         }
         boolean alters =
                 (request instanceof IncrementalAlterConfigsRequestData incremental && !incremental.validateOnly())
@@ -138,31 +120,26 @@ public final class MirrorAudit implements Handler {
                                             .map(config -> config.name())))
                             .toList();
         }
-        return mirrorRequest(((PrivateMessage) request).body(), ((PrivateMessage) response).body());
+        return mirrorRequest(
+                (MirrorRequest) ((PrivateMessage) request).body(), (ResponseBody) ((PrivateMessage) response).body());
     }
 
-    private static List<Map<String, Object>> mirrorRequest(Body request, Body response) {
-        if (request instanceof WriteMirrorStatesRequest write) {
-            return List.of(result(write.mirror(), ((PartitionEpochsResponse) response).errorCode()));
-        }
+    private static List<Map<String, Object>> mirrorRequest(MirrorRequest request, ResponseBody response) {
         if (request instanceof PlanClusterMirrorRequest plan) {
             // With configs, a plan makes the broker connect to a new address.
-            short errorCode = ((PlanClusterMirrorResponse) response).errorCode();
             return plan.configs().isEmpty()
                     ? List.of()
-                    : List.of(configChange(plan.start().mirror(), errorCode, plan.configs().keySet().stream()));
+                    : List.of(configChange(plan.mirror(), response.errorCode(), plan.configs().keySet().stream()));
         }
-        MirrorResponse outcome = (MirrorResponse) response;
         if (request instanceof CreateClusterMirrorRequest create) {
-            return List.of(configChange(create.mirror(), outcome.errorCode(), create.configs().keySet().stream()));
+            return List.of(configChange(create.mirror(), response.errorCode(), create.configs().keySet().stream()));
         }
         if (request instanceof AlterClusterMirrorRequest alter) {
-            return List.of(configChange(alter.mirror(), outcome.errorCode(), alter.changes().keySet().stream()));
+            return List.of(configChange(alter.mirror(), response.errorCode(), alter.changes().keySet().stream()));
         }
-        if (request instanceof DeleteClusterMirrorRequest delete) {
-            return List.of(result(delete.mirror(), outcome.errorCode()));
+        if (!(request instanceof MirrorTopicsRequest command && response instanceof MirrorResponse outcome)) {
+            return List.of(result(request.mirror(), response.errorCode()));
         }
-        MirrorTopicsRequest command = (MirrorTopicsRequest) request;
         Map<String, String> topics = new TreeMap<>();
         var results = limitFailures(outcome.topics(), topic -> topic.errorCode() != 0);
         results.forEach(topic -> topics.put(topic.topic(), MirrorError.nameOf(topic.errorCode())));

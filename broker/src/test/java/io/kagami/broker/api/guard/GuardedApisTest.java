@@ -12,14 +12,14 @@ import org.junit.jupiter.api.Test;
 class GuardedApisTest {
     @Test
     void everyApiDeclaresACheck() {
-        assertThat(GuardedApis.guardsOf(ApiTable.SUPPORTED)).hasSameSizeAs(ApiTable.SUPPORTED);
+        assertThat(GuardedApis.guardsOf(ApiTable.SUPPORTED, api -> Guard.OPEN)).hasSameSizeAs(ApiTable.SUPPORTED);
     }
 
     @Test
     void aNewApiWithoutACheckIsAnError() {
         Api added =
                 new Api(ApiKeys.SHARE_FETCH.id, "ShareFetch", (short) 1, (short) 1, (short) 1, Api.Visibility.PUBLIC);
-        assertThatThrownBy(() -> GuardedApis.guardsOf(List.of(added)))
+        assertThatThrownBy(() -> GuardedApis.guardsOf(List.of(added), api -> Guard.OPEN))
                 .hasMessage("ShareFetch declares no authorization check");
     }
 }

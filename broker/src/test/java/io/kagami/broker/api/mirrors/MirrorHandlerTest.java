@@ -3,7 +3,6 @@ package io.kagami.broker.api.mirrors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.api.Admissions;
-import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.Repeats;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Releases;
@@ -59,7 +58,7 @@ class MirrorHandlerTest {
     Path directory;
 
     private RaftCluster cluster;
-    private Map<Short, Handler> handlers;
+    private CommandTable commands;
 
     /** Answers every command with success, and knows no mirror. */
     private static final class AgreeableEngine implements MirrorEngine {
@@ -123,7 +122,9 @@ class MirrorHandlerTest {
     @BeforeEach
     void start() {
         cluster = RaftCluster.start(directory, 1, null, InstantSource.system(), failure -> {});
-        handlers = new MirrorHandler(cluster, new AgreeableEngine(), Admissions.in(directory)).handlers();
+        MirrorHandler handler = new MirrorHandler(cluster, new AgreeableEngine(), Admissions.in(directory));
+        commands = new CommandTable(
+                cluster, unwatched -> unwatched, "TEST", new CommandTable.Handlers(handler, null, null, null, null));
     }
 
     @AfterEach
@@ -133,7 +134,7 @@ class MirrorHandlerTest {
 
     private Body ask(PrivateApi api, Body body) {
         Request request = new Request(null, new RequestHeaderData(), PrivateMessages.request(api, body), null, 0);
-        return ((PrivateMessage) handlers.get(api.key())
+        return ((PrivateMessage) commands.handler(api)
                         .handle(request, new Session(new InetSocketAddress(0), "TEST"))
                         .toCompletableFuture()
                         .join())

@@ -51,7 +51,8 @@ class MirrorAuditLimitsTest {
         try (AuditLoop loop = new AuditLoop(dir.resolve("audit.log"))) {
             new MirrorAudit(
                             (any, session) -> CompletableFuture.completedFuture(response),
-                            new AuditLog(loop, InstantSource.system()))
+                            new AuditLog(loop, InstantSource.system()),
+                            PrivateApi::wireName)
                     .handle(
                             new Request(null, null, request, null, 0),
                             new Session(new InetSocketAddress(InetAddress.getLoopbackAddress(), 1), "PLAINTEXT"))

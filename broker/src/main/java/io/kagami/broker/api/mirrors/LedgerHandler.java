@@ -1,18 +1,14 @@
-package io.kagami.broker.mirror.ledger;
+package io.kagami.broker.api.mirrors;
 
-import io.kagami.broker.api.Handler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.mirror.IncidentEntries;
 import io.kagami.broker.core.security.Access;
-import io.kagami.broker.net.Session;
+import io.kagami.broker.mirror.ledger.LedgerCalls;
+import io.kagami.broker.mirror.ledger.LedgerStore;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
-import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.PrivateMessage;
-import io.kagami.protocol.PrivateMessages;
-import io.kagami.protocol.Request;
 import io.kagami.protocol.acl.AclResource;
 import java.util.HashSet;
 import java.util.List;
@@ -21,16 +17,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * ReadMirrorLedger 0: one bounded piece of the ledger an answer. A mirror that was deleted keeps its entries, so a name that is not known is
+ * ReadMirrorLedger 0: one bounded page of the ledger per response. A mirror that was deleted keeps its entries, so a name that is not known is
  * no error.
  */
-public final class LedgerHandler implements Handler {
+public final class LedgerHandler {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerHandler.class);
 
     private final Cluster cluster;
@@ -41,29 +36,19 @@ public final class LedgerHandler implements Handler {
         this.ledger = ledger;
     }
 
-    @Override
-    public CompletionStage<ApiMessage> handle(Request request, Session session) {
-        ReadMirrorLedgerRequest asked = (ReadMirrorLedgerRequest) ((PrivateMessage) request.body()).body();
-        return answer(asked, session.access())
-                .thenApply(body -> PrivateMessages.response(PrivateApi.READ_MIRROR_LEDGER, body));
-    }
-
-    private CompletionStage<ReadMirrorLedgerResponse> answer(ReadMirrorLedgerRequest asked, Access access) {
-        if (asked.fromOffset() < 0) {
-            return CompletableFuture.completedFuture(new ReadMirrorLedgerResponse(
-                    Errors.INVALID_REQUEST.code(),
-                    "The offset must not be negative: " + asked.fromOffset(),
-                    List.of(),
-                    -1));
+    CompletionStage<ReadMirrorLedgerResponse> read(ReadMirrorLedgerRequest request, Access access) {
+        if (request.fromOffset() < 0) {
+            throw new Refused(
+                    Errors.INVALID_REQUEST.code(), "The offset must not be negative: " + request.fromOffset());
         }
-        Set<String> topics = new HashSet<>(asked.topics());
-        if (!asked.receipts() && asked.fromOffset() >= IncidentEntries.FIRST_OFFSET) {
-            IncidentEntries.Page page = IncidentEntries.page(cluster.image().incidents(), asked.fromOffset());
+        Set<String> topics = new HashSet<>(request.topics());
+        if (!request.receipts() && request.fromOffset() >= IncidentEntries.FIRST_OFFSET) {
+            IncidentEntries.Page page = IncidentEntries.page(cluster.image().incidents(), request.fromOffset());
             return CompletableFuture.completedFuture(new ReadMirrorLedgerResponse(
                     (short) 0,
                     null,
                     page.entries().stream()
-                            .filter(entry -> shows(entry, asked.mirror(), access)
+                            .filter(entry -> shows(entry, request.mirror(), access)
                                     && (topics.isEmpty()
                                             || topics.contains(entry.at().topic())))
                             .map(IncidentEntries.Entry::json)
@@ -71,14 +56,14 @@ public final class LedgerHandler implements Handler {
                     page.nextOffset()));
         }
         boolean incidentsFollow =
-                !asked.receipts() && !cluster.image().incidents().all().isEmpty();
-        return ledger.read(asked.fromOffset(), asked.receipts())
+                !request.receipts() && !cluster.image().incidents().all().isEmpty();
+        return ledger.read(request.fromOffset(), request.receipts())
                 .thenApply(page -> new ReadMirrorLedgerResponse(
                         (short) 0,
                         null,
                         page.lines().stream()
-                                .filter(line -> (asked.mirror() == null
-                                                || asked.mirror().equals(line.mirror()))
+                                .filter(line -> (request.mirror() == null
+                                                || request.mirror().equals(line.mirror()))
                                         && access.allows(
                                                 AclOperation.DESCRIBE, AclResource.CLUSTER_MIRROR, line.mirror())
                                         && (topics.isEmpty() || topics.contains(line.topic())))

@@ -1,0 +1,192 @@
+package io.kagami.broker.api.mirrors;
+
+import static io.kagami.broker.api.guard.MirrorGuards.onMirror;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.apache.kafka.common.acl.AclOperation.ALTER;
+import static org.apache.kafka.common.acl.AclOperation.ALTER_CONFIGS;
+import static org.apache.kafka.common.acl.AclOperation.CLUSTER_ACTION;
+import static org.apache.kafka.common.acl.AclOperation.DELETE;
+import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
+
+import io.kagami.broker.api.Handler;
+import io.kagami.broker.api.guard.Guard;
+import io.kagami.broker.api.guard.MirrorGuards;
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.CurrentImage;
+import io.kagami.broker.core.security.Access;
+import io.kagami.broker.net.ErrorResponses;
+import io.kagami.broker.peer.ClusterNetwork;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.PrivateMessage;
+import io.kagami.protocol.PrivateMessages;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The table of the private APIs: for each one, the right that it needs, its audit event, its request and its handler. */
+public final class CommandTable {
+    private static final String NOT_AUDITED = null;
+
+    /** The objects whose methods the table names. */
+    public record Handlers(
+            MirrorHandler mirrors,
+            InspectionHandler inspections,
+            LedgerHandler ledger,
+            Map<Short, Handler> states,
+            Handler nodeCalls) {}
+
+    private record Command(Guard guard, String auditEvent, Handler handler) {}
+
+    private final Cluster cluster;
+    private final CurrentImage currentImage;
+    private final UnaryOperator<Handler> diskWatch;
+    private final String interBrokerListener;
+    private final Handlers to;
+
+    public CommandTable(
+            Cluster cluster, UnaryOperator<Handler> diskWatch, String interBrokerListener, Handlers handlers) {
+        this.cluster = cluster;
+        this.currentImage = new CurrentImage(cluster);
+        this.diskWatch = diskWatch;
+        this.interBrokerListener = interBrokerListener;
+        this.to = handlers;
+    }
+
+    private Command command(PrivateApi api) {
+        return switch (api) {
+            case CREATE_CLUSTER_MIRROR ->
+                watched(
+                        MirrorGuards::create,
+                        "mirror.create",
+                        on(CreateClusterMirrorRequest.class, to.mirrors::create));
+            // MirrorAlteration checks the further right that a change to an ACL sync needs.
+            case ALTER_CLUSTER_MIRROR ->
+                watched(
+                        onMirror(ALTER_CONFIGS),
+                        "mirror.alter",
+                        withAccess(AlterClusterMirrorRequest.class, to.mirrors::alter));
+            case DELETE_CLUSTER_MIRROR ->
+                watched(onMirror(DELETE), "mirror.delete", on(DeleteClusterMirrorRequest.class, to.mirrors::delete));
+            case START_MIRROR_TOPICS ->
+                watched(onMirror(ALTER), "mirror.start", on(MirrorTopicsRequest.class, to.mirrors::start));
+            case STOP_MIRROR_TOPICS ->
+                watched(onMirror(ALTER), "mirror.stop", on(MirrorTopicsRequest.class, to.mirrors::stop));
+            case PAUSE_MIRROR_TOPICS ->
+                watched(onMirror(ALTER), "mirror.pause", on(MirrorTopicsRequest.class, to.mirrors::pause));
+            case RESUME_MIRROR_TOPICS ->
+                watched(onMirror(ALTER), "mirror.resume", on(MirrorTopicsRequest.class, to.mirrors::resume));
+            case RECOVER_MIRROR_TOPICS ->
+                watched(onMirror(ALTER), "mirror.recover", on(MirrorTopicsRequest.class, to.mirrors::recover));
+            case LIST_CLUSTER_MIRRORS ->
+                watched(
+                        Guard.IN_HANDLER,
+                        NOT_AUDITED,
+                        withAccess(Body.class, (empty, access) -> to.mirrors.list(access)));
+            case DESCRIBE_CLUSTER_MIRRORS ->
+                watched(
+                        MirrorGuards::describe,
+                        NOT_AUDITED,
+                        withAccess(DescribeClusterMirrorsRequest.class, to.mirrors::describe));
+            case CHECK_CLUSTER_MIRROR ->
+                watched(onMirror(DESCRIBE), NOT_AUDITED, on(MirrorTopicsRequest.class, to.inspections::check));
+            case PLAN_CLUSTER_MIRROR ->
+                caughtUp(MirrorGuards::plan, "mirror.plan", on(PlanClusterMirrorRequest.class, to.inspections::plan));
+            case VERIFY_MIRROR_TOPICS ->
+                caughtUp(onMirror(ALTER), NOT_AUDITED, on(MirrorTopicsRequest.class, to.inspections::verify));
+            case VERIFY_MIRROR_RECORDS ->
+                caughtUp(
+                        onMirror(ALTER),
+                        NOT_AUDITED,
+                        on(VerifyMirrorRecordsRequest.class, to.inspections::verifyRecords));
+            case READ_MIRROR_LEDGER ->
+                new Command(
+                        MirrorGuards::readLedger,
+                        NOT_AUDITED,
+                        withAccess(ReadMirrorLedgerRequest.class, to.ledger::read));
+            case READ_MIRROR_STATES, READ_MIRROR_OFFSETS, BUMP_LEADER_EPOCHS ->
+                interBroker(NOT_AUDITED, to.states.get(api.key()));
+            case WRITE_MIRROR_STATES -> interBroker("mirror.write-states", to.states.get(api.key()));
+            case NODE_CALLS -> interBroker(NOT_AUDITED, to.nodeCalls);
+            // The controller listener authorizes and serves these itself.
+            case NODE_MESSAGES, POLL_NODE_MESSAGES ->
+                new Command(Guard.OPEN, NOT_AUDITED, ClusterNetwork::refuseNodeMessages);
+        };
+    }
+
+    public Guard guard(PrivateApi api) {
+        return command(api).guard();
+    }
+
+    /** Null if the API is not audited. */
+    public String auditEvent(PrivateApi api) {
+        return command(api).auditEvent();
+    }
+
+    Handler handler(PrivateApi api) {
+        return command(api).handler();
+    }
+
+    /** By API key. */
+    public Map<Short, Handler> handlers() {
+        return Arrays.stream(PrivateApi.values()).collect(Collectors.toMap(PrivateApi::key, this::handler));
+    }
+
+    /** Runs once this node knows the mirrors that the request names. */
+    private Command caughtUp(Guard guard, String auditEvent, Handler handler) {
+        return new Command(guard, auditEvent, new CatchUpHandler(cluster, currentImage, handler));
+    }
+
+    /** As {@link #caughtUp}, and responds even while a disk of this node hangs. */
+    private Command watched(Guard guard, String auditEvent, Handler handler) {
+        return new Command(guard, auditEvent, diskWatch.apply(new CatchUpHandler(cluster, currentImage, handler)));
+    }
+
+    /** Refused on other listeners, with or without an authorizer. ClusterAction is not enough, because an ACL sync copies it from the source. */
+    private Command interBroker(String auditEvent, Handler handler) {
+        return new Command(Guard.cluster(CLUSTER_ACTION), auditEvent, (request, session) -> {
+            if (session.listener().equals(interBrokerListener)) {
+                return handler.handle(request, session);
+            }
+            String message = request.api().name() + " is not served on listener " + session.listener()
+                    + ". Send it to the inter-broker listener.";
+            return completedFuture(ErrorResponses.of(request, Errors.CLUSTER_AUTHORIZATION_FAILED, message));
+        });
+    }
+
+    private static <B, R extends Body> Handler on(Class<B> type, Function<B, CompletionStage<R>> work) {
+        return withAccess(type, (body, access) -> work.apply(body));
+    }
+
+    /** Whatever the work throws, or its stage fails with, becomes the API's error response. */
+    private static <B, R extends Body> Handler withAccess(
+            Class<B> type, BiFunction<B, Access, CompletionStage<R>> work) {
+        return (request, session) -> {
+            PrivateMessage message = (PrivateMessage) request.body();
+            PrivateApi api = message.api();
+            return completedFuture(type.cast(message.body()))
+                    .thenCompose(body -> work.apply(body, session.access()))
+                    .handle((response, failure) ->
+                            PrivateMessages.response(api, failure == null ? response : error(api, failure)));
+        };
+    }
+
+    private static Body error(PrivateApi api, Throwable failure) {
+        Refused refused = MirrorHandler.refusal(api, failure);
+        return ErrorResponses.ofMirror(api, refused.errorCode(), refused.getMessage());
+    }
+}
