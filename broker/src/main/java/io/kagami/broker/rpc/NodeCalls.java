@@ -11,6 +11,7 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.NodeMessagesRequest;
 import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
@@ -18,6 +19,7 @@ import io.kagami.protocol.Request;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.BufferUnderflowException;
 import java.util.List;
@@ -31,6 +33,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Calls the methods of an interface on another broker. Thread-safe; nothing blocks or retries.
@@ -40,19 +44,23 @@ import org.apache.kafka.common.protocol.Errors;
  * the receiver has applied that index.
  *
  * <p>A remote call fails with {@link Refused}: BROKER_NOT_AVAILABLE if it was not delivered, COORDINATOR_NOT_AVAILABLE if its outcome is
- * unknown, else the callee's error.
+ * unknown, UNSUPPORTED_VERSION if one node cannot read the other's frame, else the callee's error. A release may add methods, trailing
+ * parameters and record components, but the names of interfaces, methods and components are part of the protocol.
  */
 public final class NodeCalls {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeCalls.class);
+
     private static final byte CALL = 0;
     private static final byte RESULT = 1;
     private static final byte FAILURE = 2;
 
-    private record Served(Class<?> api, Function<String, ?> byKey) {}
+    private record Served(Method method, Function<String, ?> byKey) {}
 
     private record Waiting(int node, Procedure procedure, CompletableFuture<Object> outcome) {}
 
     private final Cluster cluster;
     private final Peers peers;
+    private final Map<Class<?>, Function<String, ?>> local = new ConcurrentHashMap<>();
     private final Map<String, Served> served = new ConcurrentHashMap<>();
     private final Map<Integer, Outbox> outboxes = new ConcurrentHashMap<>();
     private final Map<Long, Waiting> waiting = new ConcurrentHashMap<>();
@@ -66,32 +74,39 @@ public final class NodeCalls {
         cluster.listen(this::abandonFailedNodes);
     }
 
-    /** @param byKey finds the object that a call names; it may throw {@link Refused} */
+    /**
+     * @param api its methods have distinct names and return a CompletionStage
+     * @param byKey finds the object that a call names; it may throw {@link Refused}
+     */
     public <T> void serve(Class<T> api, Function<String, T> byKey) {
-        served.put(api.getSimpleName(), new Served(api, byKey));
+        local.put(api, byKey);
+        for (Method method : api.getMethods()) {
+            served.put(nameOf(api, method), new Served(method, byKey));
+        }
+    }
+
+    /** Releases that encode by position append a hash to this name, so each side refuses the other's calls without reading their arguments. */
+    private static String nameOf(Class<?> api, Method method) {
+        return api.getSimpleName() + "." + method.getName();
     }
 
     /** The object that the node serves for the key; on this node, that object itself. */
     public <T> T on(int node, Class<T> api, String key, long timeoutMs) {
         if (node == cluster.nodeId()) {
-            return api.cast(served.get(api.getSimpleName()).byKey().apply(key));
+            return api.cast(local.get(api).apply(key));
         }
-        Map<String, Procedure> procedures = Procedure.of(api);
         return api.cast(Proxy.newProxyInstance(
                 api.getClassLoader(),
                 new Class<?>[] {api},
-                (proxy, method, arguments) -> call(node, procedures.get(method.getName()), key, arguments, timeoutMs)));
+                (proxy, method, arguments) -> call(node, api, method, key, arguments, timeoutMs)));
     }
 
     private CompletionStage<Object> call(
-            int node, Procedure procedure, String key, Object[] arguments, long timeoutMs) {
+            int node, Class<?> api, Method method, String key, Object[] arguments, long timeoutMs) {
         long id = lastId.incrementAndGet();
-        ByteWriter out = frame(CALL, id).string(procedure.id()).string(key);
-        for (int i = 0; i < procedure.parameters().size(); i++) {
-            procedure.parameters().get(i).write(out, arguments[i]);
-        }
+        ByteWriter out = frame(CALL, id).string(nameOf(api, method)).string(key).bytes(Procedure.encode(arguments));
         CompletableFuture<Object> outcome = new CompletableFuture<>();
-        waiting.put(id, new Waiting(node, procedure, outcome));
+        waiting.put(id, new Waiting(node, Procedure.of(method), outcome));
         Tasks.orTimeout(outcome, timeoutMs).whenComplete((value, failure) -> waiting.remove(id));
         outbox(node).send(out.toBytes(), outcome);
         return outcome.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
@@ -164,8 +179,12 @@ public final class NodeCalls {
         }
         Waiting call = waiting.get(id);
         if (call != null && kind == RESULT) {
-            Object value = call.procedure().result().read(in);
-            informed.thenRun(() -> call.outcome().complete(value));
+            try {
+                Object value = call.procedure().readResult(in.bytes());
+                informed.thenRun(() -> call.outcome().complete(value));
+            } catch (IOException e) {
+                call.outcome().completeExceptionally(unreadable(sender, e));
+            }
         } else if (call != null) {
             Refused refusal = new Refused(in.int16(), in.string());
             informed.thenRun(() -> call.outcome().completeExceptionally(refusal));
@@ -173,37 +192,35 @@ public final class NodeCalls {
     }
 
     private void onCall(int sender, long id, CompletionStage<Void> informed, ByteReader in) {
-        String name = Objects.requireNonNullElse(in.string(), "");
+        Served target = served.get(Objects.requireNonNullElse(in.string(), ""));
         String key = in.string();
-        String[] parts = name.split("\\.", -1);
-        Served target = parts.length == 3 ? served.get(parts[0]) : null;
-        Procedure procedure = target == null ? null : Procedure.of(target.api()).get(parts[1]);
-        if (procedure == null || !procedure.id().equals(name)) {
-            reply(
-                    sender,
-                    failure(
-                            id,
-                            new Refused(
-                                    Errors.UNSUPPORTED_VERSION.code(),
-                                    "node " + cluster.nodeId()
-                                            + " runs a release that does not support this call; finish the upgrade of all nodes")));
+        if (target == null) {
+            reply(sender, failure(id, unsupported(sender)));
             return;
         }
-        Object[] arguments = ValueCodec.readAll(procedure.parameters(), in);
-        informed.thenCompose(ready -> invoke(procedure, target.byKey().apply(key), arguments))
-                .thenApply(value -> {
-                    ByteWriter out = frame(RESULT, id);
-                    procedure.result().write(out, value);
-                    return out;
-                })
-                .whenComplete(
-                        (result, failure) -> reply(sender, failure == null ? result : failure(id, Causes.of(failure))));
+        Procedure procedure = Procedure.of(target.method());
+        try {
+            Object[] arguments = procedure.readArguments(in.bytes());
+            informed.thenCompose(ready -> procedure.invoke(target.byKey().apply(key), arguments))
+                    .whenComplete((result, failure) -> reply(
+                            sender,
+                            failure == null ? frame(RESULT, id).bytes(result) : failure(id, Causes.of(failure))));
+        } catch (IOException e) {
+            reply(sender, failure(id, unreadable(sender, e)));
+        }
     }
 
-    private static CompletionStage<Object> invoke(Procedure procedure, Object target, Object[] arguments) {
-        CompletionStage<?> result =
-                (CompletionStage<?>) ValueCodec.reflect(() -> procedure.method().invoke(target, arguments));
-        return result.thenApply(value -> value);
+    /** Fails one call only, not the others in its request. */
+    private Refused unreadable(int sender, IOException cause) {
+        LOG.warn("Cannot read a frame from node {}: {}", sender, Printable.of(cause.toString()));
+        return unsupported(sender);
+    }
+
+    private Refused unsupported(int sender) {
+        return new Refused(
+                Errors.UNSUPPORTED_VERSION.code(),
+                "nodes " + sender + " and " + cluster.nodeId()
+                        + " run different releases; finish the upgrade of all nodes");
     }
 
     private ByteWriter failure(long id, Throwable cause) {

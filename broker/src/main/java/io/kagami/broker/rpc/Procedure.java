@@ -1,45 +1,77 @@
 package io.kagami.broker.rpc;
 
+import static io.kagami.broker.rpc.CallMapper.MAPPER;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
+import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * One method that other nodes can call.
- *
- * @param id its name and a hash of its layout, so that nodes whose releases differ in it refuse the call instead of misreading it
- */
-record Procedure(String id, Method method, List<ValueCodec> parameters, ValueCodec result) {
-    private static final ClassValue<Map<String, Procedure>> BY_NAME = new ClassValue<>() {
-        @Override
-        protected Map<String, Procedure> computeValue(Class<?> api) {
-            return Arrays.stream(api.getMethods())
-                    .collect(Collectors.toMap(Method::getName, method -> of(api, method)));
-        }
-    };
+/** One method that other nodes can call, with the readers of its arguments and result. */
+record Procedure(Method method, List<ObjectReader> parameters, ObjectReader result) {
+    private static final Map<Method, Procedure> KNOWN = new ConcurrentHashMap<>();
 
-    /** The methods of an interface by name. They must have distinct names and return a CompletionStage. */
-    static Map<String, Procedure> of(Class<?> api) {
-        return BY_NAME.get(api);
+    static Procedure of(Method method) {
+        return KNOWN.computeIfAbsent(
+                method,
+                any -> new Procedure(
+                        method,
+                        Arrays.stream(method.getGenericParameterTypes())
+                                .map(Procedure::reader)
+                                .toList(),
+                        reader(((ParameterizedType) method.getGenericReturnType()).getActualTypeArguments()[0])));
     }
 
-    private static Procedure of(Class<?> api, Method method) {
-        if (method.getReturnType() != CompletionStage.class) {
-            throw new IllegalArgumentException(method + " does not return a CompletionStage");
+    private static ObjectReader reader(Type type) {
+        return MAPPER.readerFor(MAPPER.constructType(type));
+    }
+
+    /** Encodes a result, or an array of arguments. */
+    static ByteBuffer encode(Object value) {
+        try {
+            return ByteBuffer.wrap(MAPPER.writeValueAsBytes(value));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
-        method.setAccessible(true);
-        List<ValueCodec> parameters = Arrays.stream(method.getGenericParameterTypes())
-                .map(ValueCodec::of)
-                .toList();
-        ValueCodec result =
-                ValueCodec.of(((ParameterizedType) method.getGenericReturnType()).getActualTypeArguments()[0]);
-        String layout =
-                parameters.stream().map(ValueCodec::schema).collect(Collectors.joining(",")) + ">" + result.schema();
-        String id = api.getSimpleName() + "." + method.getName() + "." + Integer.toHexString(layout.hashCode());
-        return new Procedure(id, method, parameters, result);
+    }
+
+    /** Ignores surplus arguments, and gives missing ones their defaults. */
+    Object[] readArguments(ByteBuffer bytes) throws IOException {
+        Object[] arguments = Arrays.stream(method.getParameterTypes())
+                .map(CallMapper::absent)
+                .toArray();
+        try (JsonParser in = MAPPER.createParser(new ByteBufferBackedInputStream(bytes))) {
+            boolean any = in.nextToken() == JsonToken.START_ARRAY;
+            for (int i = 0; any && i < arguments.length && in.nextToken() != JsonToken.END_ARRAY; i++) {
+                arguments[i] = parameters.get(i).readValue(in);
+            }
+        }
+        return arguments;
+    }
+
+    Object readResult(ByteBuffer bytes) throws IOException {
+        return result.readValue(new ByteBufferBackedInputStream(bytes));
+    }
+
+    CompletionStage<ByteBuffer> invoke(Object target, Object[] arguments) {
+        try {
+            method.setAccessible(true);
+            return ((CompletionStage<?>) method.invoke(target, arguments)).thenApply(Procedure::encode);
+        } catch (ReflectiveOperationException e) {
+            return CompletableFuture.failedFuture(Objects.requireNonNullElse(e.getCause(), e));
+        }
     }
 }

@@ -1,9 +1,9 @@
 package io.kagami.broker.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.ByteWriter;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterState;
@@ -14,11 +14,10 @@ import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.peer.Peers;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.status.CoordinatorCalls;
-import io.kagami.mirror.status.LeaderCalls;
 import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.MirrorMessages.NodeMessagesRequest;
 import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
+import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
@@ -52,6 +51,7 @@ class NodeCallsTest {
 
     record Value(
             Errors kind,
+            Severity severity,
             String text,
             Optional<Uuid> id,
             Map<String, List<Long>> numbers,
@@ -64,8 +64,22 @@ class NodeCallsTest {
 
     /** Has the name of {@link Echo}, as another release would. */
     static final class OtherRelease {
+        record Extended(
+                String text,
+                String kind,
+                String severity,
+                long count,
+                List<Long> list,
+                Set<Long> set,
+                Map<Uuid, Long> map,
+                Optional<Long> optional) {}
+
         interface Echo {
-            CompletionStage<Value> echo(Value value, long hold);
+            CompletionStage<Extended> echo(Extended value, boolean hold, List<String> added);
+
+            CompletionStage<Value> echo(Value value);
+
+            CompletionStage<Void> added();
         }
 
         private OtherRelease() {}
@@ -73,18 +87,20 @@ class NodeCallsTest {
 
     private static final Value FULL = new Value(
             Errors.NONE,
+            Severity.WARNING,
             "ü\n",
             Optional.of(new Uuid(1, 2)),
             Map.of("a", List.of(-1L, Long.MAX_VALUE)),
             Set.of("x", "y"),
             0.25);
-    private static final Value EMPTY = new Value(null, null, Optional.empty(), Map.of(), null, -1);
+    private static final Value EMPTY = new Value(null, null, null, Optional.empty(), Map.of(), null, -1);
 
     private final Map<Integer, Node> nodes = new HashMap<>();
     private final List<Runnable> held = new ArrayList<>();
     private final Node caller = new Node(1);
     private final Node callee = new Node(2);
     private int handled;
+    private PrivateMessage lastSent;
 
     private final class Node implements Peers {
         final NodeCalls calls;
@@ -147,6 +163,7 @@ class NodeCallsTest {
 
         @Override
         public CompletionStage<ApiMessage> request(int broker, ApiMessage request) {
+            lastSent = (PrivateMessage) request;
             return nodes.containsKey(broker)
                     ? nodes.get(broker).receive(request, true)
                     : CompletableFuture.failedFuture(new ConnectionClosed("connection refused", null));
@@ -224,12 +241,51 @@ class NodeCallsTest {
         assertRefused(echo(FULL, false), Errors.BROKER_NOT_AVAILABLE, "node 2 is unreachable");
     }
 
+    private static OtherRelease.Extended extended(String kind) {
+        return new OtherRelease.Extended(
+                "t", kind, "ADDED", 1, List.of(2L), Set.of(3L), Map.of(Uuid.ONE_UUID, 4L), Optional.of(5L));
+    }
+
     @Test
-    void aCallWithAnotherLayoutIsRefused() {
+    void addedFieldsArgumentsAndConstantsBreakNeitherSide() {
+        OtherRelease.Echo other = caller.calls.on(2, OtherRelease.Echo.class, "known", MINUTE_MS);
+        assertThat(other.echo(extended("NONE"), false, List.of("x")))
+                .isCompletedWithValue(new OtherRelease.Extended(
+                        "t", "NONE", "UNKNOWN", 0, List.of(), Set.of(), Map.of(), Optional.empty()));
+        assertThat(other.echo(FULL)).isCompletedWithValue(FULL);
+    }
+
+    @Test
+    void aCallThatCannotBeUnderstoodIsRefused() {
+        OtherRelease.Echo other = caller.calls.on(2, OtherRelease.Echo.class, "known", MINUTE_MS);
+        assertRefused(other.added(), Errors.UNSUPPORTED_VERSION, "finish the upgrade");
         assertRefused(
-                caller.calls.on(2, OtherRelease.Echo.class, "known", MINUTE_MS).echo(FULL, 1),
-                Errors.UNSUPPORTED_VERSION,
-                "finish the upgrade");
+                other.echo(extended("ADDED"), false, List.of()), Errors.UNSUPPORTED_VERSION, "finish the upgrade");
+        assertThat(handled).isZero();
+    }
+
+    @Test
+    void aPositionalCallIsRefusedInTheFrameThatItsReleaseReads() {
+        long index = caller.image.index();
+        ByteWriter call = new ByteWriter()
+                .int8(0)
+                .int32(1)
+                .int64(77)
+                .int64(index)
+                .string("Echo.echo.1f2e3d")
+                .string("known")
+                .int16(0);
+        assertThat(errorFor(call.toBytes(), true)).isEqualTo(Errors.NONE);
+
+        byte[] failure = new ByteWriter()
+                .int8(2)
+                .int32(2)
+                .int64(77)
+                .int64(index)
+                .int16(Errors.UNSUPPORTED_VERSION.code())
+                .toBytes();
+        assertThat(((NodeMessagesRequest) lastSent.body()).messages().get(0).array())
+                .startsWith(failure);
         assertThat(handled).isZero();
     }
 
@@ -245,12 +301,5 @@ class NodeCallsTest {
     void clientsAndTruncatedFramesAreRefused() {
         assertThat(errorFor(new byte[64], false)).isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED);
         assertThat(errorFor(new byte[7], true)).isEqualTo(Errors.INVALID_REQUEST);
-    }
-
-    @Test
-    void everyCallOfAMirrorCanBeEncodedAndOtherTypesCannot() {
-        assertThat(Procedure.of(LeaderCalls.class)).hasSize(LeaderCalls.class.getMethods().length);
-        assertThat(Procedure.of(CoordinatorCalls.class)).hasSize(CoordinatorCalls.class.getMethods().length);
-        assertThatThrownBy(() -> ValueCodec.of(Object.class)).hasMessageContaining("cannot be sent");
     }
 }
