@@ -5,6 +5,7 @@ import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.StatusCode;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +44,7 @@ record DiskForecast(long bytes, int replicationFactor, Map<Integer, Long> freeBy
             }
         } catch (Refused e) {
             findings.add(new MirrorFinding(
-                    Severity.UNKNOWN, "DISK", null, "the destination's free disk space is unknown: " + e.getMessage()));
+                    Severity.UNKNOWN, "DISK", null, StatusCode.FREE_SPACE_UNKNOWN.of(e.getMessage())));
             return Map.of();
         }
         return free;
@@ -61,16 +62,12 @@ record DiskForecast(long bytes, int replicationFactor, Map<Integer, Long> freeBy
     }
 
     List<MirrorFinding> findings() {
+        String estimate = (upperBound ? "up to " : "about ") + Numbers.bytes(bytesPerBroker());
         return freeBytes.entrySet().stream()
                 .filter(broker -> broker.getValue() < bytesPerBroker())
-                .map(broker -> new MirrorFinding(
-                        upperBound ? Severity.WARNING : Severity.ERROR,
-                        "DISK",
-                        null,
-                        "broker " + broker.getKey() + " has " + Numbers.bytes(broker.getValue())
-                                + " free and would receive " + (upperBound ? "up to " : "about ")
-                                + Numbers.bytes(bytesPerBroker())
-                                + "; add disk space, mirror fewer topics, or set a later start position"))
+                .map(broker ->
+                        StatusCode.DISK_TOO_SMALL.of(broker.getKey(), Numbers.bytes(broker.getValue()), estimate))
+                .map(notice -> new MirrorFinding(upperBound ? Severity.WARNING : Severity.ERROR, "DISK", null, notice))
                 .toList();
     }
 

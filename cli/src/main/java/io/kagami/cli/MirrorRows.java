@@ -1,6 +1,7 @@
 package io.kagami.cli;
 
 import io.kagami.cli.view.Json;
+import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Table;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
@@ -10,6 +11,9 @@ import io.kagami.protocol.MirrorMessages.MirrorLoss;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.SyncNotes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -25,12 +29,10 @@ import java.util.stream.Collectors;
 
 /** Mirrors as rows under the operator's columns, and as JSON. */
 final class MirrorRows {
-    /** Status of a source with which all is well. */
-    static final String CONNECTED = "connected";
 
     private static final String FAILED = "FAILED";
     private static final String STOPPED = "STOPPED";
-    private static final String HELD = "CONFIG_HELD";
+
     /** A source that is asked answers more often. */
     private static final long OLD_MS = 5_000;
 
@@ -52,13 +54,8 @@ final class MirrorRows {
      */
     static List<MirrorDescription> only(List<MirrorDescription> mirrors, Predicate<String> wanted, boolean failedOnly) {
         return mirrors.stream()
-                .map(mirror -> new MirrorDescription(
-                        mirror.mirror(),
-                        mirror.errorCode(),
+                .map(mirror -> mirror.with(
                         mirror.errorMessage(),
-                        mirror.sourceClusterId(),
-                        mirror.sourceBootstrapServers(),
-                        mirror.sourceStatus(),
                         mirror.topics().stream()
                                 .filter(topic -> wanted.test(topic.topic()))
                                 .map(topic -> failedOnly ? failedOf(topic) : topic)
@@ -66,8 +63,7 @@ final class MirrorRows {
                                         !failedOnly || !topic.partitions().isEmpty())
                                 .toList(),
                         mirror.syncs(),
-                        mirror.retryAttemptsMax(),
-                        mirror.losses()))
+                        null))
                 .toList();
     }
 
@@ -162,6 +158,7 @@ final class MirrorRows {
             map.put("sourceBootstrapServer", mirror.sourceBootstrapServers());
             if (mirror.sourceStatus() != null) {
                 map.put("sourceStatus", mirror.sourceStatus());
+                NoticeJson.putHealth(map, mirror.health());
             }
             list.add(map);
         }
@@ -176,6 +173,7 @@ final class MirrorRows {
             map.put("sourceClusterId", mirror.sourceClusterId());
             map.put("sourceBootstrapServer", mirror.sourceBootstrapServers());
             map.put("sourceStatus", mirror.sourceStatus());
+            NoticeJson.putHealth(map, mirror.health());
             map.put(
                     "partitions",
                     rows.stream()
@@ -198,6 +196,11 @@ final class MirrorRows {
         map.put("errorMessage", sync.errorMessage());
         map.put("lastSuccessAgoMs", Json.known(sync.lastSuccessAgoMs()));
         map.put("notes", sync.notes());
+        if (sync.details() != null) {
+            map.put("info", NoticeJson.of(sync.details().info()));
+            map.put("differences", NoticeJson.of(sync.details().differences()));
+            map.put("warnings", NoticeJson.of(sync.details().warnings()));
+        }
         return map;
     }
 
@@ -219,6 +222,12 @@ final class MirrorRows {
         map.put("sourceStartOffset", Json.known(p.sourceStartOffset()));
         map.put("destinationStartOffset", Json.known(p.destinationStartOffset()));
         map.put("mirroredBytes", Json.known(p.mirroredBytes()));
+        if (p.error() != null) {
+            map.put("error", NoticeJson.of(p.error()));
+        }
+        if (!p.notes().isEmpty()) {
+            map.put("notes", NoticeJson.of(p.notes()));
+        }
         if (p.leftOut() != null) {
             map.put("leftOut", json(p.leftOut()));
         }
@@ -251,9 +260,7 @@ final class MirrorRows {
     /** What an operator should know beside the table, a line each. */
     static List<String> remarks(MirrorDescription mirror) {
         List<String> remarks = new ArrayList<>();
-        if (mirror.sourceStatus() != null && !mirror.sourceStatus().equals(CONNECTED)) {
-            remarks.add(mirror.sourceStatus());
-        }
+        status(mirror.sourceStatus(), mirror.health()).ifPresent(remarks::add);
         oldEnds(mirror).ifPresent(remarks::add);
         remarks.addAll(leftOut(mirror));
         remarks.addAll(drains(mirror));
@@ -263,12 +270,7 @@ final class MirrorRows {
             } else if (sync.errorMessage() != null) {
                 remarks.add("sync of " + sync.name() + ": " + oneLine(sync.errorMessage()));
             }
-            sync.notes().stream()
-                    .filter(note -> sync.state().equals(HELD)
-                            || note.startsWith("differs: ")
-                            || note.startsWith(MirrorSync.WARNING))
-                    .filter(note -> mirror.sourceStatus() == null
-                            || !mirror.sourceStatus().contains(note))
+            notable(sync, mirror.health())
                     .forEach(note -> remarks.add("sync of " + sync.name() + ": " + oneLine(note)));
         }
         long losses = mirror.losses().stream().mapToLong(MirrorLoss::entries).sum();
@@ -279,6 +281,21 @@ final class MirrorRows {
             remarks.add("the loss ledger has entries (" + kinds + "); run kagami ledger --mirror " + mirror.mirror());
         }
         return remarks;
+    }
+
+    /** Empty if all is well. A broker of an earlier release sends only the text, which is then always shown. */
+    static Optional<String> status(String text, MirrorHealth health) {
+        return health != null && health.isHealthy() ? Optional.empty() : Optional.ofNullable(text);
+    }
+
+    /** The differences and warnings that the mirror's status does not name already; all notes if they have no codes. */
+    private static List<String> notable(MirrorSync sync, MirrorHealth health) {
+        if (sync.details() == null) {
+            return sync.name().equals("drain") ? List.of() : sync.notes();
+        }
+        List<Notice> differences = new ArrayList<>(sync.details().differences());
+        differences.removeAll(health.held());
+        return new SyncNotes(List.of(), differences, sync.details().warnings()).texts();
     }
 
     /** A line for each start position that has left out records, and a warning for compacted topics. */

@@ -392,11 +392,11 @@ final class MirrorsCommand implements Callable<Integer> {
             screen.err().println("No mirrors at " + wire.address() + ".");
         } else {
             print(MirrorRows.list(mirrors).lines());
-            mirrors.stream()
-                    .filter(listing -> listing.sourceStatus() != null
-                            && !listing.sourceStatus().equals(MirrorRows.CONNECTED))
-                    .forEach(listing -> screen.err()
-                            .println("Mirror " + listing.mirror() + ": " + Printable.text(listing.sourceStatus())));
+            for (MirrorListing listing : mirrors) {
+                MirrorRows.status(listing.sourceStatus(), listing.health())
+                        .map(status -> "Mirror " + listing.mirror() + ": " + Printable.text(status))
+                        .ifPresent(screen.err()::println);
+            }
         }
         return Shell.DONE;
     }

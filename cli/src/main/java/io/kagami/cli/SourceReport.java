@@ -1,5 +1,6 @@
 package io.kagami.cli;
 
+import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
@@ -8,6 +9,8 @@ import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.PatternMatch;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +19,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** What a mirror finds on its source right after it was created or altered: the connection, and what each pattern matches. */
-record SourceReport(String status, List<PatternMatch> matches, List<String> warnings) {
+record SourceReport(String status, MirrorHealth health, List<PatternMatch> matches, List<String> warnings) {
     /** The change is stored already, so a failed check is a warning. */
     static SourceReport of(Wire wire, String mirror) {
         MirrorDescription described;
@@ -26,28 +29,34 @@ record SourceReport(String status, List<PatternMatch> matches, List<String> warn
                     .get(0);
         } catch (Refused e) {
             return new SourceReport(
-                    null, List.of(), List.of(e.getMessage() + " The source and the filters were not checked."));
+                    null, null, List.of(), List.of(e.getMessage() + " The source and the filters were not checked."));
         }
         SourceCheck check = Objects.requireNonNullElse(described.check(), new SourceCheck(List.of(), List.of()));
         List<String> warnings = new ArrayList<>();
         String status = described.sourceStatus();
-        if (status.startsWith(MirrorRows.CONNECTED + "; ")) {
-            warnings.add(status);
-        } else if (!status.equals(MirrorRows.CONNECTED)) {
-            warnings.add((status.equals("connecting")
-                            ? "timed out waiting for " + described.sourceBootstrapServers()
-                                    + "; check the addresses and firewalls"
-                            : status)
-                    + ". The mirror keeps retrying. To change it: kagami configs --alter --entity-type cluster-mirrors --entity-name "
-                    + mirror + " --add-config-file FILE");
+        MirrorHealth health = described.health();
+        if (health != null && health.isConnected()) {
+            MirrorRows.status(status, health).ifPresent(warnings::add);
+        } else if (health != null) {
+            warnings.add(
+                    (health.source().is(StatusCode.CONNECTING) && health.notes().isEmpty()
+                                    ? "timed out waiting for " + described.sourceBootstrapServers()
+                                            + "; check the addresses and firewalls"
+                                    : status)
+                            + ". The mirror keeps retrying. To change it: kagami configs --alter --entity-type cluster-mirrors --entity-name "
+                            + mirror + " --add-config-file FILE");
         }
         warnings.addAll(check.warnings());
-        return new SourceReport(status, check.matches(), warnings);
+        return new SourceReport(status, health, check.matches(), warnings);
     }
 
     void print(Screen screen, boolean json) {
         if (!json) {
             matches.forEach(match -> screen.out().println("  " + Printable.text(line(match))));
+        }
+        if (health == null && status != null) {
+            // A broker of an earlier release sends only text, which may or may not describe a fault.
+            screen.err().println("Source: " + Printable.text(status));
         }
         warnings.forEach(warning -> screen.err().println("Warning: " + Printable.text(warning)));
     }
@@ -64,18 +73,12 @@ record SourceReport(String status, List<PatternMatch> matches, List<String> warn
     void addTo(Map<String, Object> json, List<String> earlier) {
         json.put("warnings", Stream.concat(earlier.stream(), warnings.stream()).toList());
         json.put("sourceStatus", status);
-        json.put(
-                "patterns",
-                matches.stream()
-                        .map(match -> new TreeMap<>(Map.of(
-                                "key",
-                                match.key(),
-                                "pattern",
-                                match.pattern(),
-                                "count",
-                                match.count(),
-                                "examples",
-                                match.examples())))
-                        .toList());
+        NoticeJson.putHealth(json, health);
+        json.put("patterns", matches.stream().map(SourceReport::json).toList());
+    }
+
+    private static Map<String, Object> json(PatternMatch match) {
+        return new TreeMap<>(Map.of(
+                "key", match.key(), "pattern", match.pattern(), "count", match.count(), "examples", match.examples()));
     }
 }

@@ -7,6 +7,7 @@ import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -72,6 +73,9 @@ class InspectionCommandsTest {
         assertThat(disk.findings())
                 .extracting(MirrorFinding::severity)
                 .isEqualTo(Stream.ofNullable(severity).toList());
-        assertThat(disk.findings()).allMatch(finding -> finding.text().startsWith("broker 2 has 10.0 GiB free"));
+        assertThat(disk.findings())
+                .allMatch(finding -> finding.notice().is(StatusCode.DISK_TOO_SMALL)
+                        && finding.notice().values().get("broker").equals("2")
+                        && finding.notice().values().get("free").equals("10.0 GiB"));
     }
 }

@@ -18,6 +18,9 @@ import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -88,7 +91,7 @@ class MirrorsCommandTest {
     @Test
     void createSendsTheSourceAndTheFile() throws Exception {
         shell.cluster.answers.put(PrivateApi.CREATE_CLUSTER_MIRROR, DONE);
-        shell.cluster.answers.put(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, source("connected"));
+        shell.cluster.answers.put(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, source(StatusCode.CONNECTED.of()));
         Path file = Files.writeString(dir.resolve("m.properties"), "topics.include=a.*\nsasl.jaas.config=hunter2\n");
         int code = shell.run(
                 "mirrors", "--create", "--mirror", "a-to-b", "--source", "k:9092", "--mirror-config", file.toString());
@@ -132,22 +135,21 @@ class MirrorsCommandTest {
         assertThat(shell.err()).contains("some are UNKNOWN", reason);
     }
 
-    private static DescribeClusterMirrorsResponse source(String status) {
+    private static DescribeClusterMirrorsResponse source(Notice state) {
+        MirrorHealth health = new MirrorHealth(state, List.of(), List.of());
         return new DescribeClusterMirrorsResponse(
-                (short) 0,
-                null,
-                List.of(new MirrorDescription("m", (short) 0, null, null, "k:9092", status, List.of())));
+                (short) 0, null, List.of(Described.mirror("m", health, List.of(), List.of())));
     }
 
     @Test
     void aMirrorWhoseSourceDoesNotAnswerIsCreatedWithAWarning() {
         shell.cluster.answers.put(PrivateApi.CREATE_CLUSTER_MIRROR, DONE);
-        shell.cluster.answers.put(
-                PrivateApi.DESCRIBE_CLUSTER_MIRRORS, source("source unreachable since T: no such host"));
+        Notice state = StatusCode.SOURCE_UNREACHABLE.of("T", "no such host");
+        shell.cluster.answers.put(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, source(state));
         assertThat(shell.run("mirrors", "--create", "--mirror", "m", "--source", "k:9092"))
                 .isZero();
         assertThat(shell.out()).isEqualTo("Created mirror m.\n");
-        assertThat(shell.err()).contains("Warning: source unreachable since T: no such host");
+        assertThat(shell.err()).contains("Warning: " + state.text());
     }
 
     @Test
@@ -194,7 +196,7 @@ class MirrorsCommandTest {
 
     @Test
     void aDryRunOfDeleteOnlyDescribes() {
-        shell.cluster.answers.put(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, source("connected"));
+        shell.cluster.answers.put(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, source(StatusCode.CONNECTED.of()));
         assertThat(shell.run("mirrors --delete --mirror m --dry-run".split(" ")))
                 .isZero();
         assertThat(shell.cluster.asked).singleElement().isInstanceOf(DescribeClusterMirrorsRequest.class);
@@ -570,7 +572,7 @@ class MirrorsCommandTest {
     }
 
     @Test
-    void describeTellsOfAttemptsAndOfWhatAnOperatorShouldLookAt() {
+    void describeShowsAttemptsAndEveryNoteOfABrokerWithoutCodes() {
         MirrorPartitionDescription failing =
                 new MirrorPartitionDescription(0, "FAILED", 0, 9, 0, 5, -1, -1, -1, 7, 0, 3, "the disk is full");
         shell.cluster.answers.put(
@@ -602,7 +604,9 @@ class MirrorsCommandTest {
         assertThat(shell.err())
                 .isEqualTo(
                         """
+                        Mirror m: connected
                         Mirror m: sync of groups: no coordinator
+                        Mirror m: sync of groups: 2 groups
                         Mirror m: sync of configs: t: retention.ms
                         Mirror m: the loss ledger has entries (2 RETENTION_GAP, 1 TRUNCATED); run kagami ledger --mirror m
                         """);

@@ -34,8 +34,7 @@ class RowsTest {
                 "STOPPED",
                 List.of("id"),
                 List.of(partition(0, "MIRRORING"), partition(1, "STOPPED")));
-        MirrorDescription mirror =
-                new MirrorDescription("m", (short) 0, null, "id", "k1:9092", "connected", List.of(topic));
+        MirrorDescription mirror = Described.connected("m", List.of(topic));
         assertThat(lines(MirrorRows.describe(MirrorRows.rows(List.of(mirror)))))
                 .contains("m t 0 9 9 ? MIRRORING", "m t 1 9 9 - STOPPED");
         assertThat(MirrorRows.remarks(mirror))
@@ -46,7 +45,7 @@ class RowsTest {
     private static MirrorDescription mirror(MirrorPartitionDescription... partitions) {
         MirrorTopicDescription topic =
                 new MirrorTopicDescription("t", Uuid.ZERO_UUID, "MIRRORING", List.of("id"), List.of(partitions));
-        return new MirrorDescription("m", (short) 0, null, "id", "k1:9092", "connected", List.of(topic));
+        return Described.connected("m", List.of(topic));
     }
 
     @Test

@@ -4,7 +4,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.StringJoiner;
 import java.util.function.Function;
-import org.apache.kafka.common.Uuid;
 
 /** Fragments that the messages of several packages share. */
 public final class Texts {
@@ -31,7 +30,8 @@ public final class Texts {
         return list(items, text, NAMES_MAX);
     }
 
-    private static <T> String list(Collection<T> items, Function<T, String> text, int limit) {
+    /** The first items, and the number of the others. */
+    public static <T> String list(Collection<T> items, Function<T, String> text, int limit) {
         StringJoiner list = new StringJoiner(", ");
         int shown = 0;
         for (T item : items) {
@@ -42,11 +42,5 @@ public final class Texts {
             shown++;
         }
         return list.toString();
-    }
-
-    public static String recreated(Uuid is, Uuid was) {
-        return "the topic was recreated on the source: its ID is " + is + ", was " + was
-                + ". The destination keeps its records; to mirror the new topic, stop and "
-                + "delete the destination topic, then start it again";
     }
 }

@@ -3,6 +3,9 @@ package io.kagami.protocol;
 import io.kagami.protocol.Layout.Inline;
 import io.kagami.protocol.Layout.Nullable;
 import io.kagami.protocol.Layout.Tag;
+import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.SyncNotes;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -112,7 +115,12 @@ public final class MirrorMessages {
             int topics,
             @Nullable String sourceClusterId,
             @Nullable String sourceBootstrapServers,
-            @Tag(0) String sourceStatus) {
+            @Tag(0) String sourceStatus,
+            @Tag(1) MirrorHealth health) {
+        public MirrorListing(String mirror, int topics, String sourceClusterId, String servers, String sourceStatus) {
+            this(mirror, topics, sourceClusterId, servers, sourceStatus, null);
+        }
+
         public MirrorListing(String mirror, int topics, String sourceClusterId, String sourceBootstrapServers) {
             this(mirror, topics, sourceClusterId, sourceBootstrapServers, null);
         }
@@ -255,11 +263,12 @@ public final class MirrorMessages {
             long stoppedAtMs) {}
 
     /**
-     * @param sourceStatus a sentence: "connected", or "source unreachable since ...: reason"
+     * @param sourceStatus the text of {@code health}
      * @param syncs how the loops stand that take over what is not data
      * @param retryAttemptsMax after so many attempts a partition's failure is permanent; 0 = none is made
      * @param losses what the loss ledger has of the mirror
      * @param check null unless it was requested
+     * @param health null with an error, and from a release without status codes
      */
     public record MirrorDescription(
             String mirror,
@@ -272,7 +281,35 @@ public final class MirrorMessages {
             List<MirrorSync> syncs,
             int retryAttemptsMax,
             List<MirrorLoss> losses,
-            @Tag(0) SourceCheck check) {
+            @Tag(0) SourceCheck check,
+            @Tag(1) MirrorHealth health) {
+        public MirrorDescription(
+                String mirror,
+                short errorCode,
+                String errorMessage,
+                String sourceClusterId,
+                String sourceBootstrapServers,
+                String sourceStatus,
+                List<MirrorTopicDescription> topics,
+                List<MirrorSync> syncs,
+                int retryAttemptsMax,
+                List<MirrorLoss> losses,
+                SourceCheck check) {
+            this(
+                    mirror,
+                    errorCode,
+                    errorMessage,
+                    sourceClusterId,
+                    sourceBootstrapServers,
+                    sourceStatus,
+                    topics,
+                    syncs,
+                    retryAttemptsMax,
+                    losses,
+                    check,
+                    null);
+        }
+
         public MirrorDescription(
                 String mirror,
                 short errorCode,
@@ -299,6 +336,11 @@ public final class MirrorMessages {
         }
 
         public MirrorDescription with(SourceCheck result) {
+            return with(errorMessage, topics, syncs, result);
+        }
+
+        public MirrorDescription with(
+                String errorMessage, List<MirrorTopicDescription> topics, List<MirrorSync> syncs, SourceCheck check) {
             return new MirrorDescription(
                     mirror,
                     errorCode,
@@ -310,7 +352,8 @@ public final class MirrorMessages {
                     syncs,
                     retryAttemptsMax,
                     losses,
-                    result);
+                    check,
+                    health);
         }
 
         /** With no word about what goes on beside the topics. */
@@ -360,8 +403,18 @@ public final class MirrorMessages {
      *
      * @param kind a stable name for scripts
      * @param topic null if it concerns no single topic
+     * @param notice null from a release without status codes
      */
-    public record MirrorFinding(Severity severity, String kind, @Nullable String topic, String text) {}
+    public record MirrorFinding(
+            Severity severity, String kind, @Nullable String topic, String text, @Tag(0) Notice notice) {
+        public MirrorFinding(Severity severity, String kind, String topic, String text) {
+            this(severity, kind, topic, text, null);
+        }
+
+        public MirrorFinding(Severity severity, String kind, String topic, Notice notice) {
+            this(severity, kind, topic, notice.text(), notice);
+        }
+    }
 
     /**
      * Printing shows the keys of the configs only.
@@ -501,14 +554,21 @@ public final class MirrorMessages {
      * @param errorMessage what the last round could not do, or null
      * @param lastSuccessAgoMs age of the last round without an error, -1 when there was none
      * @param notes sentences on what was left out or waits for an operator
+     * @param details the notes as data; null for a drain, and from a release without status codes
      */
     public record MirrorSync(
-            String name, String state, @Nullable String errorMessage, long lastSuccessAgoMs, List<String> notes) {
+            String name,
+            String state,
+            @Nullable String errorMessage,
+            long lastSuccessAgoMs,
+            List<String> notes,
+            @Tag(0) SyncNotes details) {
         /** The name of an entry that is no sync: its error names the hung disks of the destination. */
         public static final String HUNG_DISKS = "hung-disks";
 
-        /** Begins a note about something that may be intended. */
-        public static final String WARNING = "warning: ";
+        public MirrorSync(String name, String state, String errorMessage, long lastSuccessAgoMs, List<String> notes) {
+            this(name, state, errorMessage, lastSuccessAgoMs, notes, null);
+        }
     }
 
     /**
@@ -534,6 +594,7 @@ public final class MirrorMessages {
      * @param mirroredBytes bytes appended by the mirror since this broker started
      * @param retryAttempt attempts so far; -1 = permanent failure
      * @param leftOut null if the start position has left nothing out
+     * @param error the current or the previous failure, or null; {@code errorMessage} has its text and that of the notes
      */
     public record MirrorPartitionDescription(
             int partition,
@@ -549,7 +610,43 @@ public final class MirrorMessages {
             long mirroredBytes,
             int retryAttempt,
             @Nullable String errorMessage,
-            @Tag(0) @Inline MirrorLeftOut leftOut) {
+            @Tag(0) @Inline MirrorLeftOut leftOut,
+            @Tag(1) Notice error,
+            @Tag(2) List<Notice> notes) {
+        public MirrorPartitionDescription(
+                int partition,
+                String state,
+                long sourceStartOffset,
+                long sourceOffset,
+                long destinationStartOffset,
+                long destinationOffset,
+                long lag,
+                long lagBytes,
+                long lagMs,
+                long measuredAgoMs,
+                long mirroredBytes,
+                int retryAttempt,
+                String errorMessage,
+                MirrorLeftOut leftOut) {
+            this(
+                    partition,
+                    state,
+                    sourceStartOffset,
+                    sourceOffset,
+                    destinationStartOffset,
+                    destinationOffset,
+                    lag,
+                    lagBytes,
+                    lagMs,
+                    measuredAgoMs,
+                    mirroredBytes,
+                    retryAttempt,
+                    errorMessage,
+                    leftOut,
+                    null,
+                    List.of());
+        }
+
         /** Of a partition that was copied from the earliest offset. */
         public MirrorPartitionDescription(
                 int partition,

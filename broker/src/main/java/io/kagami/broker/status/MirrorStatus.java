@@ -1,10 +1,12 @@
 package io.kagami.broker.status;
 
-import io.kagami.mirror.core.Stall;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -29,15 +31,13 @@ record MirrorStatus(
         List<TopicStatus> topics,
         List<Failure> failures,
         List<MirrorSync> syncs) {
-    private static final String CONNECTED = "connected";
-    private static final String CONNECTING = "connecting";
-    private static final String DIFFERS = "differs: ";
+
     private static final Label UNKNOWN = new Label("Unknown", Severity.WARNING);
 
     record Label(String text, Severity severity) {}
 
     /** A FAILED partition. */
-    record Failure(String topic, int partition, boolean retrying, String attempts, String error) {}
+    record Failure(String topic, int partition, boolean retrying, String attempts, Notice error, List<Notice> notes) {}
 
     static MirrorStatus unknown(String name, String bootstrapServers, String reason) {
         return new MirrorStatus(
@@ -62,7 +62,7 @@ record MirrorStatus(
                 .sorted(TopicStatus.WORST_FIRST)
                 .toList();
         List<String> notes = notes(mirror, outdated);
-        Label source = source(mirror.sourceStatus());
+        Label source = source(mirror.health());
         Lag records = Lag.records(partitions);
         return new MirrorStatus(
                 mirror.mirror(),
@@ -84,15 +84,16 @@ record MirrorStatus(
                 .toList();
     }
 
-    private static Label source(String status) {
+    private static Label source(MirrorHealth health) {
         // A connection stays open while the source hangs.
-        if (status.startsWith(CONNECTED) && status.contains(Stall.SOURCE_UNREACHABLE.text())) {
+        if (health.isConnected()
+                && health.notes().stream().anyMatch(note -> note.is(StatusCode.STALL_SOURCE_UNREACHABLE))) {
             return new Label("Not responding", Severity.ERROR);
         }
-        if (status.startsWith(CONNECTED)) {
+        if (health.isConnected()) {
             return new Label("Connected", Severity.OK);
         }
-        return status.startsWith(CONNECTING)
+        return health.source().is(StatusCode.CONNECTING)
                 ? new Label("Connecting", Severity.WARNING)
                 : new Label("Unavailable", Severity.ERROR);
     }
@@ -122,21 +123,18 @@ record MirrorStatus(
         if (outdated != null) {
             notes.add(outdated);
         }
-        String status = mirror.sourceStatus();
-        if (!status.equals(CONNECTED) && !status.equals(CONNECTING)) {
-            notes.add(status.replaceFirst("^" + CONNECTED + "; ", ""));
+        MirrorHealth health = mirror.health();
+        if (!health.isConnected() && !health.source().is(StatusCode.CONNECTING)) {
+            notes.add(health.source().text());
         }
+        health.remarks().reduce((first, next) -> first + "; " + next).ifPresent(notes::add);
         for (MirrorSync sync : mirror.syncs()) {
-            String subject = "Sync of " + sync.name() + ": ";
+
             if (sync.errorMessage() != null) {
-                notes.add(subject + sync.errorMessage());
+                notes.add("Sync of " + sync.name() + ": " + sync.errorMessage());
             }
-            for (String note : sync.notes()) {
-                if (sync.name().equals("drain")) {
-                    notes.add("Draining: " + note);
-                } else if (sync.state().equals("CONFIG_HELD") && !note.startsWith(DIFFERS) && !status.contains(note)) {
-                    notes.add(subject + note);
-                }
+            if (sync.name().equals("drain")) {
+                sync.notes().forEach(note -> notes.add("Draining: " + note));
             }
         }
         String losses = mirror.losses().stream()
@@ -151,9 +149,9 @@ record MirrorStatus(
 
     private static List<String> differences(MirrorDescription mirror) {
         return mirror.syncs().stream()
-                .flatMap(sync -> sync.notes().stream()
-                        .filter(note -> note.startsWith(DIFFERS))
-                        .map(note -> "Difference in " + sync.name() + ": " + note.substring(DIFFERS.length())))
+                .filter(sync -> sync.details() != null)
+                .flatMap(sync -> sync.details().differences().stream()
+                        .map(difference -> "Difference in " + sync.name() + ": " + difference.text()))
                 .toList();
     }
 
@@ -169,7 +167,8 @@ record MirrorStatus(
                             partition.partition(),
                             attempt >= 0,
                             attempt < 0 ? "NonRetryable" : attempt + "/" + mirror.retryAttemptsMax(),
-                            partition.errorMessage() == null ? "" : partition.errorMessage()));
+                            partition.error() == null ? StatusCode.UNCLASSIFIED.of("") : partition.error(),
+                            partition.notes()));
                 }
             }
         }

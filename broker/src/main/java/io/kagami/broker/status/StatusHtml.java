@@ -4,6 +4,8 @@ import io.kagami.broker.metrics.HttpReply;
 import io.kagami.broker.status.MirrorStatus.Failure;
 import io.kagami.broker.status.MirrorStatus.Label;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.Remedy;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.io.InputStream;
@@ -184,15 +186,15 @@ final class StatusHtml {
                 Figures.count(failures.size()),
                 mirror.name());
         for (Failure failure : failures.subList(0, Math.min(failures.size(), FAILURES_MAX))) {
-            Remedy remedy = Remedy.of(failure.error());
+            Remedy remedy = failure.error().remedy().orElse(Remedy.RECOVER);
             html.add(
-                    "<tr data-topic=\"{}\"><td>{}-{}</td><td>{}</td><td>{}</td><td>{} <code>{}</code></td></tr>\n",
+                    "<tr data-topic=\"{}\"><td>{}-{}</td><td>{}</td><td>{}</td><td>{}. <code>{}</code></td></tr>\n",
                     failure.topic(),
                     failure.topic(),
                     failure.partition(),
                     failure.attempts(),
-                    failure.error(),
-                    remedy.advice(),
+                    failure.error().cause() + (failure.notes().isEmpty() ? "" : "; " + Notice.join(failure.notes())),
+                    remedy.text(failure.error().values()),
                     remedy.command(mirror.name(), failure.topic()));
         }
         endTable(failures.size() - FAILURES_MAX, "kagami mirrors --describe --failed --mirror " + mirror.name());

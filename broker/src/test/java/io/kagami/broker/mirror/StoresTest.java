@@ -47,6 +47,7 @@ import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
+import io.kagami.protocol.status.StatusCode;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -172,7 +173,11 @@ class StoresTest {
         for (int p = 0; p < 9; p++) {
             assertThat(get(states.propose(at(p), in(Phase.LOG_ALIGNMENT), 0)).stateEpoch())
                     .isEqualTo(1);
-            get(states.propose(at(p), new PartitionState(Phase.FAILED, 0, Phase.MIRRORING, -1, "why \u00fc " + p), 1));
+            get(states.propose(
+                    at(p),
+                    new PartitionState(
+                            Phase.FAILED, 0, Phase.MIRRORING, -1, StatusCode.UNCLASSIFIED.of("why \u00fc " + p)),
+                    1));
         }
         long stopId = cluster.image().index();
         LastPosition position = new LastPosition(stopId, "m", 4, 100, 5);

@@ -10,6 +10,8 @@ import io.kagami.broker.metrics.HttpReply;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import io.netty.handler.codec.http.FullHttpResponse;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -39,7 +41,7 @@ class StatusPageTest {
             "prod",
             new MirrorSpec("prod", "id", Map.of("bootstrap.servers", "source:9092", "ssl.key.password", "s3cret")));
     private volatile CompletableFuture<MirrorDescription> description =
-            CompletableFuture.completedFuture(mirror("connected", topic("orders", "MIRRORING:1234")));
+            CompletableFuture.completedFuture(mirror(Described.CONNECTED, topic("orders", "MIRRORING:1234")));
 
     private final StatusPage.Source source = new StatusPage.Source() {
         @Override
@@ -115,6 +117,28 @@ class StatusPageTest {
     }
 
     @Test
+    void theRemedyFollowsTheCodeAndNeverTheText() {
+        Notice diverged = StatusCode.LOGS_DIVERGE.of("evidence", 8, 1, 2, 6, "config");
+        description = CompletableFuture.completedFuture(mirror(
+                Described.CONNECTED,
+                failed("coded", diverged),
+                failed("deleted", StatusCode.TOPIC_DELETED.of()),
+                failed("overlapping", StatusCode.BATCH_OVERLAPS.of(5, 3)),
+                failed("unlocated", StatusCode.DIVERGENCE_NOT_LOCATED.of("timeout")),
+                failed("older", StatusCode.UNCLASSIFIED.of(diverged.text())),
+                failed("newer", new Notice("LATER_CODE", Map.of("offset", "7")))));
+        assertThat(fresh())
+                .contains(
+                        "kagami mirrors --recover --truncate-local --mirror prod --topics coded",
+                        "kagami mirrors --stop --mirror prod --topics deleted",
+                        "kagami mirrors --recover --mirror prod --topics unlocated",
+                        "kagami mirrors --recover --mirror prod --topics older",
+                        "kagami mirrors --recover --mirror prod --topics newer",
+                        "LATER_CODE {offset=7}")
+                .doesNotContain("--topics overlapping");
+    }
+
+    @Test
     void thePageIsSelfContainedAndShowsNoSecret() {
         HttpReply reply = get().join();
         assertThat(body(reply))
@@ -132,7 +156,8 @@ class StatusPageTest {
         ClusterStatus.Node node = new ClusterStatus.Node(1, true, false, "voter", List.of(MARKUP), MARKUP, 0, 0);
         cluster = new ClusterStatus(1, MARKUP, null, List.of(MARKUP), true, List.of(node));
         mirrors = Map.of(MARKUP, new MirrorSpec(MARKUP, MARKUP, Map.of("bootstrap.servers", MARKUP)));
-        description = CompletableFuture.completedFuture(mirror(MARKUP, failed(MARKUP, MARKUP)));
+        Notice markup = StatusCode.UNCLASSIFIED.of(MARKUP);
+        description = CompletableFuture.completedFuture(mirror(Described.health(markup), failed(MARKUP, markup)));
         assertThat(body(get().join())).contains("<td>" + ESCAPED + "</td>").doesNotContain("<img", "\"'");
         description = CompletableFuture.failedFuture(new IOException(MARKUP));
         assertThat(fresh()).contains("<h2>" + ESCAPED + "</h2>").doesNotContain("<img", "\"'");
@@ -140,15 +165,15 @@ class StatusPageTest {
 
     @Test
     void theSizeOfThePageIsBounded() {
-        String error = "x".repeat(Html.TEXT_MAX + 1);
+        Notice error = StatusCode.UNCLASSIFIED.of("x".repeat(Html.TEXT_MAX + 1));
         description = CompletableFuture.completedFuture(mirror(
-                "connected",
+                Described.CONNECTED,
                 IntStream.range(0, StatusHtml.TOPICS_MAX + 7)
                         .mapToObj(i -> failed("t" + i, error))
                         .toArray(MirrorTopicDescription[]::new)));
         assertThat(fresh())
                 .contains("Failed partitions (2,007)", "1,907 more are not shown", "<p>7 more are not shown", "x…")
-                .doesNotContain(error);
+                .doesNotContain(error.text());
     }
 
     @Test
@@ -156,7 +181,7 @@ class StatusPageTest {
         description = new CompletableFuture<>();
         List<CompletableFuture<HttpReply>> viewers =
                 IntStream.range(0, 500).mapToObj(i -> get()).toList();
-        description.complete(mirror("connected"));
+        description.complete(mirror(Described.CONNECTED));
         HttpReply first = viewers.get(0).join();
         assertThat(viewers).allMatch(viewer -> viewer.join().equals(first));
         assertThat(get().join()).isSameAs(first);
@@ -179,7 +204,7 @@ class StatusPageTest {
         description = new CompletableFuture<>();
         MirrorPoll poll = new MirrorPoll("prod", () -> source.describe("prod"), nowMs::get);
         assertThat(poll.request()).isSameAs(poll.request());
-        description.complete(mirror("connected", topic("orders", "MIRRORING:0")));
+        description.complete(mirror(Described.CONNECTED, topic("orders", "MIRRORING:0")));
 
         description = new CompletableFuture<>();
         assertThat(poll.request()).isNotDone();

@@ -18,6 +18,7 @@ import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.NettyClusterClient;
 import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.status.StatusCode;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -252,8 +253,7 @@ public final class Demo implements AutoCloseable {
                         Severity.ERROR,
                         "LAG",
                         source.getKey().topic(),
-                        "partition " + source.getKey().partition() + " has not reached offset " + source.getValue()
-                                + ", where the source ended before the mirror started"))
+                        StatusCode.OFFSET_NOT_REACHED.of(source.getKey().partition(), source.getValue())))
                 .toList();
     }
 

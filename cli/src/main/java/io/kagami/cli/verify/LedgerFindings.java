@@ -2,6 +2,8 @@ package io.kagami.cli.verify;
 
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,24 +33,15 @@ final class LedgerFindings {
 
     List<MirrorFinding> findings() {
         List<MirrorFinding> findings = new ArrayList<>();
-        gaps.forEach(
-                (partition, offset) -> findings.add(
-                        new MirrorFinding(
-                                Severity.UNKNOWN,
-                                "LEDGER",
-                                partition.topic(),
-                                "partition " + partition.partition() + " may have missed tombstones from offset "
-                                        + offset
-                                        + " on, so keys that the source has deleted may still exist; copy it again with --recover --recopy")));
+        gaps.forEach((partition, offset) -> {
+            Notice missed = StatusCode.TOMBSTONES_MISSED.of(partition.partition(), offset);
+            findings.add(new MirrorFinding(Severity.UNKNOWN, "LEDGER", partition.topic(), missed));
+        });
         if (!entriesByKind.isEmpty()) {
             String kinds = entriesByKind.entrySet().stream()
                     .map(kind -> kind.getValue() + " " + kind.getKey())
                     .collect(Collectors.joining(", "));
-            findings.add(new MirrorFinding(
-                    Severity.WARNING,
-                    "LEDGER",
-                    null,
-                    "the loss ledger has entries for these partitions (" + kinds + "); run kagami ledger"));
+            findings.add(new MirrorFinding(Severity.WARNING, "LEDGER", null, StatusCode.LOSSES_RECORDED.of(kinds)));
         }
         return findings;
     }

@@ -18,6 +18,7 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.status.StatusCode;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -109,7 +110,8 @@ public final class Verification {
         try {
             findings.addAll(readLedger());
         } catch (Refused e) {
-            findings.add(new MirrorFinding(Severity.UNKNOWN, "LEDGER", null, e.getMessage()));
+            findings.add(
+                    new MirrorFinding(Severity.UNKNOWN, "LEDGER", null, StatusCode.LOSSES_UNKNOWN.of(e.getMessage())));
         }
         advancedAtMs = nowMs();
         while (inFlight > 0 || !ready.isEmpty() || !delayed.isEmpty()) {

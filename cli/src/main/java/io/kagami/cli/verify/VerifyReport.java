@@ -7,6 +7,8 @@ import io.kagami.cli.view.Table;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.ReplicaFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,52 +38,30 @@ public final class VerifyReport {
         if (scope.hasOffsets()
                 && isEqual()
                 && partitions.stream().allMatch(partition -> partition.comparedOffsets() == 0)) {
-            findings.add(new MirrorFinding(
-                    Severity.UNKNOWN, "NO_MATCH", null, "no mirrored record lies in the selected offsets"));
+            findings.add(new MirrorFinding(Severity.UNKNOWN, "NO_MATCH", null, StatusCode.NO_RECORD_SELECTED.of()));
         }
         for (int number : new TreeSet<>(scope.partitions())) {
             if (partitions.stream().noneMatch(partition -> partition.range().partition() == number)) {
-                findings.add(new MirrorFinding(
-                        Severity.UNKNOWN,
-                        "NO_MATCH",
-                        null,
-                        "partition " + number + " is not among the partitions that can be compared"));
+                findings.add(
+                        new MirrorFinding(Severity.UNKNOWN, "NO_MATCH", null, StatusCode.NO_SUCH_PARTITION.of(number)));
             }
         }
-        note(
-                "LAG",
-                PartitionProgress::unmirroredOffsets,
-                "source offsets were not mirrored when the verification began");
-        note(
-                "LOG_START",
-                PartitionProgress::offsetsBeforeStart,
-                "source offsets are below the destination's log start offset");
-        note(
-                "LOG_START",
-                PartitionProgress::deletedOffsets,
-                "offsets were already deleted on the source or on a replica");
-        note(
-                "COMPACTION",
-                PartitionProgress::undecidedRecords,
-                "records exist on only one side, and records beyond the compared ones may have replaced them");
-        note(
-                "COMPACTION",
-                PartitionProgress::compactedBatches,
-                "batches are compacted differently, so only the records that both sides have were compared");
+        note("LAG", PartitionProgress::unmirroredOffsets, StatusCode.OFFSETS_NOT_MIRRORED);
+        note("LOG_START", PartitionProgress::offsetsBeforeStart, StatusCode.OFFSETS_BELOW_START);
+        note("LOG_START", PartitionProgress::deletedOffsets, StatusCode.OFFSETS_DELETED);
+        note("COMPACTION", PartitionProgress::undecidedRecords, StatusCode.RECORDS_UNDECIDED);
+        note("COMPACTION", PartitionProgress::compactedBatches, StatusCode.BATCHES_COMPACTED);
     }
 
     private static MirrorFinding finding(PartitionProgress partition, ReplicaFinding found) {
-        String where = "partition " + partition.range().partition()
-                + (found.broker() < 0 ? "" : " on broker " + found.broker());
-        return new MirrorFinding(
-                found.differs() ? Severity.ERROR : Severity.UNKNOWN,
-                RECORDS,
-                partition.range().topic(),
-                where + (found.differs() ? " first differs at offset " : " from offset ") + found.offset() + ": "
-                        + found.text());
+        Notice notice = (found.differs() ? StatusCode.RECORDS_DIFFER : StatusCode.RECORDS_NOT_COMPARED)
+                .of(partition.range().partition(), found.offset(), found.text())
+                .with("broker", Json.known(found.broker()));
+        Severity severity = found.differs() ? Severity.ERROR : Severity.UNKNOWN;
+        return new MirrorFinding(severity, RECORDS, partition.range().topic(), notice);
     }
 
-    private void note(String kind, ToLongFunction<PartitionProgress> count, String text) {
+    private void note(String kind, ToLongFunction<PartitionProgress> count, StatusCode code) {
         List<String> names = partitions.stream()
                 .filter(partition -> count.applyAsLong(partition) > 0)
                 .map(PartitionProgress::name)
@@ -89,12 +69,8 @@ public final class VerifyReport {
         if (!names.isEmpty()) {
             String named = String.join(", ", names.subList(0, Math.min(NAMED_MAX, names.size())))
                     + (names.size() > NAMED_MAX ? " and " + (names.size() - NAMED_MAX) + " more" : "");
-            findings.add(new MirrorFinding(
-                    Severity.WARNING,
-                    kind,
-                    null,
-                    named + ": "
-                            + Numbers.count(partitions.stream().mapToLong(count).sum()) + " " + text));
+            Notice notice = code.of(partitions.stream().mapToLong(count).sum());
+            findings.add(new MirrorFinding(Severity.WARNING, kind, null, notice.with(Notice.SUBJECTS, named)));
         }
     }
 

@@ -45,6 +45,9 @@ public final class FindingLines {
         map.put("kind", finding.kind());
         map.put("topic", finding.topic());
         map.put("text", finding.text());
+        if (finding.notice() != null) {
+            map.putAll(NoticeJson.of(finding.notice()));
+        }
         return map;
     }
 }

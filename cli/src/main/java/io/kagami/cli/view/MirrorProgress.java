@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  * descriptions. Nothing here waits or prints; not thread-safe.
  */
 public final class MirrorProgress {
-    private static final String CONNECTED = "connected";
+
     private static final String FAILED = "FAILED";
     private static final String UNKNOWN = "UNKNOWN";
     private static final String STOPPED = "STOPPED";
@@ -167,7 +167,8 @@ public final class MirrorProgress {
         List<String> lines = new ArrayList<>();
         List<MirrorDescription> sorted = mirrors.stream()
                 .sorted(Comparator.comparing(MirrorProgress::connected)
-                        .thenComparing(mirror -> status(mirror).startsWith(CONNECTED))
+                        .thenComparing(mirror ->
+                                mirror.health() != null && mirror.health().isConnected())
                         .thenComparing(MirrorDescription::mirror))
                 .toList();
         int shown = Math.min(sorted.size(), limit);
@@ -191,7 +192,7 @@ public final class MirrorProgress {
     }
 
     private static boolean connected(MirrorDescription mirror) {
-        return status(mirror).equals(CONNECTED);
+        return mirror.health() != null && mirror.health().isHealthy();
     }
 
     private static String status(MirrorDescription mirror) {

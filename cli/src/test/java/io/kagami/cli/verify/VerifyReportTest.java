@@ -8,6 +8,8 @@ import io.kagami.protocol.MirrorMessages.ReplicaFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyRange;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -38,11 +40,11 @@ class VerifyReportTest {
         assertThat(partition.comparedOffsets()).isEqualTo(75);
         assertThat(report(ALL, partition).isEqual()).isTrue();
         assertThat(report(ALL, partition).findings())
-                .extracting(MirrorFinding::text)
-                .satisfiesExactly(
-                        text -> assertThat(text).startsWith("t-0: 30 source offsets were not mirrored"),
-                        text -> assertThat(text).startsWith("t-0: 10 source offsets are below"),
-                        text -> assertThat(text).startsWith("t-0: 15 offsets were already deleted"));
+                .extracting(MirrorFinding::notice)
+                .containsExactly(
+                        StatusCode.OFFSETS_NOT_MIRRORED.of(30).with(Notice.SUBJECTS, "t-0"),
+                        StatusCode.OFFSETS_BELOW_START.of(10).with(Notice.SUBJECTS, "t-0"),
+                        StatusCode.OFFSETS_DELETED.of(15).with(Notice.SUBJECTS, "t-0"));
     }
 
     @Test
@@ -61,8 +63,13 @@ class VerifyReportTest {
         PartitionProgress partition = partition(ALL, 0, 100, 90);
 
         assertThat(partition.request(1).toOffset()).isEqualTo(90);
-        assertThat(report(ALL, partition).findings()).singleElement().satisfies(finding -> assertThat(finding.text())
-                .startsWith("partition 0 first differs at offset 90"));
+        assertThat(report(ALL, partition).findings()).singleElement().satisfies(finding -> {
+            assertThat(finding.notice().code()).isEqualTo("RECORDS_DIFFER");
+            assertThat(finding.notice().values())
+                    .containsEntry("partition", "0")
+                    .containsEntry("offset", "90")
+                    .doesNotContainKey("broker");
+        });
     }
 
     @Test
@@ -81,7 +88,7 @@ class VerifyReportTest {
 
         assertThat(report(scope, partition(scope, 0, 0, 0)).findings())
                 .singleElement()
-                .satisfies(finding -> assertThat(finding.text()).startsWith("partition 7 "));
+                .satisfies(finding -> assertThat(finding.notice()).isEqualTo(StatusCode.NO_SUCH_PARTITION.of(7)));
     }
 
     @Test

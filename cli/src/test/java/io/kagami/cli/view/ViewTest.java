@@ -3,6 +3,7 @@ package io.kagami.cli.view;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.cli.Described;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
@@ -279,7 +280,7 @@ class ViewTest {
     }
 
     private static MirrorDescription mirror(String name, MirrorTopicDescription... topics) {
-        return new MirrorDescription(name, (short) 0, null, "id", "k:9092", "connected", Arrays.asList(topics));
+        return Described.connected(name, Arrays.asList(topics));
     }
 
     private static MirrorTopicDescription topic(String name, MirrorPartitionDescription... partitions) {

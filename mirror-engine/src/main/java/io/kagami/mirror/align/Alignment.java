@@ -25,6 +25,8 @@ import io.kagami.mirror.source.SourceCluster.Leader;
 import io.kagami.mirror.source.SourceMirrors;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -142,7 +144,7 @@ public final class Alignment {
             if (common.end() < at.endOffset()) {
                 refuse(run, at, common.end(), how);
             } else {
-                part.owner().failed(Failure.realign(how + ", but no record differs"));
+                part.owner().failed(Failure.realign(StatusCode.DIVERGENCE_NOT_CONFIRMED.of(how)));
             }
         });
     }
@@ -209,7 +211,7 @@ public final class Alignment {
                 return;
             }
             if (response.refused()) {
-                part.owner().failed(response.refusal());
+                part.owner().failed(response.refusal(part.id().topic()));
             } else if (!response.ok() || at.isEmpty()) {
                 retry(run, response.text(), attempt);
             } else if (at.get().isEmpty() && at.get().endOffset() <= response.sourceStart()) {
@@ -251,7 +253,7 @@ public final class Alignment {
         PartitionAlignment part = run.part();
         Optional<Position> local = mirror.local().position(part.id());
         if (response.refused()) {
-            part.owner().failed(response.refusal());
+            part.owner().failed(response.refusal(part.id().topic()));
             return;
         }
         if (!response.ok() || local.isEmpty()) {
@@ -353,10 +355,8 @@ public final class Alignment {
             return;
         }
         if (run.why() == Trigger.OUT_OF_RANGE) {
-            part.owner()
-                    .failed(Failure.realign(
-                            "offset " + at.endOffset() + " is out of range on the source, whose log start offset is "
-                                    + part.fetch().sourceStart()));
+            long sourceStart = part.fetch().sourceStart();
+            part.owner().failed(Failure.realign(StatusCode.OFFSET_OUT_OF_RANGE.of(at.endOffset(), sourceStart)));
             return;
         }
         // Always wait: a crash may have interrupted the wait after a truncation.
@@ -377,7 +377,7 @@ public final class Alignment {
         // A start or recover accepts an epoch jump, unless the epoch would overflow.
         boolean accepted = Lifecycle.onCommand(part.owner().state()) && EpochFence.refusal(leader.epoch()) == null;
         if (fence.action() == EpochFence.Action.FAIL && !accepted) {
-            part.owner().failed(Failure.permanent(fence.text()));
+            part.owner().failed(Failure.permanent(fence.cause()));
             return;
         }
         part.fetch().onAligned();
@@ -441,12 +441,12 @@ public final class Alignment {
                 then.found(at, common);
             } else if (found instanceof Found.Unavailable no) {
                 if (part.fetch().phase() == Phase.MIRRORING && run.why() != Trigger.NEW_LEADER) {
-                    part.owner().failed(Failure.realign("the logs diverge at an unknown offset: " + no.text()));
+                    part.owner().failed(Failure.realign(StatusCode.DIVERGENCE_NOT_LOCATED.of(no.text())));
                 } else {
                     retry(run, no.text(), attempt);
                 }
             } else {
-                part.owner().failed(Failure.retryable("alignment: " + ((Found.Refused) found).text()));
+                part.owner().failed(Failure.retryable(StatusCode.ALIGNMENT_FAILED.of(((Found.Refused) found).text())));
             }
         });
     }
@@ -520,20 +520,12 @@ public final class Alignment {
         boolean gap = bounded && part.fetch().sourceStart() > at.endOffset();
         long from = gap ? at.startOffset() : Math.max(at.startOffset(), common);
         if (!bounded && !permitted(part, Permit.FROM_SCRATCH)) {
-            part.owner()
-                    .failed(Failure.permanent("no alignment position: the " + (at.endOffset() - at.startOffset())
-                            + " destination offsets, [" + at.startOffset() + ", " + at.endOffset()
-                            + "), have no known common history with the source; nothing was truncated. Use "
-                            + "--from-scratch to truncate them and mirror the partition again"));
+            refuse(part, StatusCode.NO_ALIGNMENT_POSITION, at.startOffset(), at.endOffset());
         } else if (bounded
                 && from < at.endOffset()
                 && !(onlyMarks && !gap)
                 && !permitted(part, Permit.TRUNCATE_LOCAL)) {
-            part.owner()
-                    .failed(
-                            Failure.permanent(
-                                    (at.endOffset() - from) + " destination offsets, [" + from + ", " + at.endOffset()
-                                            + "), are not on the source; nothing was truncated. Use --truncate-local to truncate them"));
+            refuse(part, StatusCode.LOCAL_RECORDS, from, at.endOffset());
         } else if (gap && common >= at.endOffset()) {
             planner.gap(part, run.current(), at, at.endOffset(), part.fetch().sourceStart(), () -> restarted(run));
         } else if (!bounded) {
@@ -577,10 +569,8 @@ public final class Alignment {
                 },
                 failure -> {
                     if (run.current().getAsBoolean()) {
-                        run.part()
-                                .owner()
-                                .failed(Failure.realign("the destination log cannot be reset to offset " + offset + ": "
-                                        + Texts.reason(failure)));
+                        Notice cause = StatusCode.LOG_RESET_FAILED.of(offset, Texts.reason(failure));
+                        run.part().owner().failed(Failure.realign(cause));
                     }
                 });
     }
@@ -600,15 +590,15 @@ public final class Alignment {
 
     /** Fails the partition with the range that would have to be truncated. */
     private void refuse(Run run, Position at, long common, String how) {
-        String range = (at.endOffset() - common) + " offsets, [" + common + ", " + at.endOffset() + ")";
-        String because = " because " + ConfigRules.UNCLEAN_ELECTION + " is false. Use --recover --truncate-local to ";
-        String remedy = at.isEmpty()
-                ? "; the destination log is empty at offset " + at.endOffset()
-                        + "; aligning them would move it back by " + range + "; it was not moved" + because
-                        + "copy those offsets again"
-                : "; the destination log ends at " + at.endOffset() + " in epoch " + at.lastBatchEpoch()
-                        + "; aligning them would truncate " + range + "; nothing was truncated" + because
-                        + "truncate them; with salvage=true they are saved to salvage files";
-        run.part().owner().failed(Failure.permanent("the logs diverge: " + how + remedy));
+        long end = at.endOffset();
+        String config = ConfigRules.UNCLEAN_ELECTION;
+        Notice cause = at.isEmpty()
+                ? StatusCode.EMPTY_LOG_DIVERGES.of(how, end, end - common, common, config)
+                : StatusCode.LOGS_DIVERGE.of(how, end, at.lastBatchEpoch(), end - common, common, config);
+        run.part().owner().failed(Failure.permanent(cause));
+    }
+
+    private static void refuse(PartitionAlignment part, StatusCode code, long startOffset, long endOffset) {
+        part.owner().failed(Failure.permanent(code.of(endOffset - startOffset, startOffset, endOffset)));
     }
 }

@@ -2,6 +2,7 @@ package io.kagami.mirror.align;
 
 import io.kagami.mirror.fetch.PartitionFetch;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.status.Notice;
 import java.util.Optional;
 
 /** What alignment remembers about one partition between its runs. Used on the mirror's loop only. */
@@ -10,7 +11,7 @@ public final class PartitionAlignment {
     private final AlignmentOwner owner;
     private int unknownEpochs;
     private boolean epochRaised;
-    private String retentionGap;
+    private Notice retentionGap;
 
     public PartitionAlignment(PartitionFetch fetch, AlignmentOwner owner) {
         this.fetch = fetch;
@@ -52,11 +53,11 @@ public final class PartitionAlignment {
     }
 
     /** Describes the last retention gap since this broker started. */
-    public Optional<String> retentionGap() {
+    public Optional<Notice> retentionGap() {
         return Optional.ofNullable(retentionGap);
     }
 
-    void onRetentionGap(String description) {
+    void onRetentionGap(Notice description) {
         retentionGap = description;
     }
 }

@@ -4,6 +4,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -22,9 +23,8 @@ final class TruncationGuard {
 
     /** A recreated topic is unrelated to the copy, even if their epochs match. */
     Failure anotherTopic(PartitionAlignment part) {
-        return Failure.permanent(Texts.recreated(
-                        source.topicId(part.id().topic()),
-                        part.fetch().sourceKey().topicId()) + "; nothing was truncated");
+        return Failure.permanent(StatusCode.TOPIC_RECREATED.of(
+                source.topicId(part.id().topic()), part.fetch().sourceKey().topicId()));
     }
 
     /** Exactly one of the callbacks runs, on the loop, unless {@code current} has become false. */
@@ -50,8 +50,7 @@ final class TruncationGuard {
                     ClusterMetadata.Topic topic =
                             metadata.topics().get(part.id().topic());
                     if (topic == null || topic.errorCode() != 0) {
-                        refused.accept(Failure.realign(
-                                "nothing was truncated because the topic is missing from the source metadata"));
+                        refused.accept(postponed("the topic is missing from the source metadata"));
                     } else if (!source.same(part.fetch().sourceKey())) {
                         refused.accept(anotherTopic(part));
                     } else {
@@ -59,15 +58,18 @@ final class TruncationGuard {
                     }
                 },
                 failure -> refused.accept(
-                        Failure.realign("nothing was truncated because the metadata request to the source failed: "
-                                + Texts.reason(failure))));
+                        postponed("the metadata request to the source failed: " + Texts.reason(failure))));
+    }
+
+    private static Failure postponed(String reason) {
+        return Failure.realign(StatusCode.TRUNCATION_POSTPONED.of(reason));
     }
 
     private void unlessLooped(PartitionAlignment part, Runnable proceed, Consumer<Failure> refused) {
         source.mirrors().paths(metadata -> {
             Optional<Failure> loop = source.mirrors().loop(part.id().topic());
             if (!metadata.ok()) {
-                refused.accept(Failure.realign(metadata.failure()));
+                refused.accept(postponed(metadata.failure()));
             } else if (loop.isPresent()) {
                 refused.accept(loop.get());
             } else {

@@ -14,6 +14,8 @@ import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -182,18 +184,19 @@ final class TruncationPlanner {
             long firstMissing,
             long sourceStart,
             Runnable then) {
-        String text = "the source deleted offsets " + firstMissing + " to " + (sourceStart - 1)
-                + " before they were mirrored";
+        Notice gap = StatusCode.RETENTION_GAP.of(firstMissing, sourceStart - 1);
         if (mirror.config().haltOnRetentionGap()) {
-            halt(part, current, firstMissing, sourceStart, text + "; retention.gap.policy is halt", howToContinue());
+            Notice cause = StatusCode.RETENTION_GAP_HALTED.of(firstMissing, sourceStart - 1, mirror.name());
+            halt(part, current, firstMissing, sourceStart, cause);
             return;
         }
-        Runnable restart = () -> restart(part, current, at, firstMissing, sourceStart, text, then);
+        Runnable restart = () -> restart(part, current, at, firstMissing, sourceStart, gap, then);
         if (at.isEmpty() || mayTruncate(part)) {
             restart.run();
             return;
         }
-        part.owner().note(text + "; waiting for the source's topic configs before destination records are deleted");
+        part.owner()
+                .note(gap.cause() + "; waiting for the source's topic configs before destination records are deleted");
         retention.check(part.id().topic(), current, verdict -> {
             if (!current.getAsBoolean()) {
                 return;
@@ -203,7 +206,12 @@ final class TruncationPlanner {
                 case DELETE -> restart.run();
                 case UNKNOWN -> gap(part, current, at, firstMissing, sourceStart, then);
                 case HELD, OWN_RETENTION ->
-                    halt(part, current, firstMissing, sourceStart, text + kept(at, verdict), howToTruncate(part));
+                    halt(
+                            part,
+                            current,
+                            firstMissing,
+                            sourceStart,
+                            kept(part, at, firstMissing, sourceStart - 1, verdict));
             }
         });
     }
@@ -216,17 +224,14 @@ final class TruncationPlanner {
                         .isPresent();
     }
 
-    private static String kept(Position at, RetentionCheck.Verdict verdict) {
-        return "; continuing would delete " + (at.endOffset() - at.startOffset()) + " destination offsets, ["
-                + at.startOffset() + ", " + at.endOffset() + "), which are kept because "
-                + (verdict == RetentionCheck.Verdict.HELD
-                        ? "a retention change is held"
-                        : "the destination topic has its own retention");
-    }
-
-    private String howToTruncate(PartitionAlignment part) {
-        return ". To delete them and continue at the source's log start offset, run kagami mirrors --recover --mirror "
-                + mirror.name() + " --topics " + part.id().topic() + " --truncate-local";
+    private Notice kept(PartitionAlignment part, Position at, long first, long last, RetentionCheck.Verdict verdict) {
+        String reason = verdict == RetentionCheck.Verdict.HELD
+                ? "a retention change is held"
+                : "the destination topic has its own retention";
+        long offsets = at.endOffset() - at.startOffset();
+        String topic = part.id().topic();
+        return StatusCode.RETENTION_GAP_KEPT.of(
+                first, last, offsets, at.startOffset(), at.endOffset(), reason, mirror.name(), topic);
     }
 
     private void restart(
@@ -235,7 +240,7 @@ final class TruncationPlanner {
             Position at,
             long firstMissing,
             long sourceStart,
-            String text,
+            Notice gap,
             Runnable then) {
         LOG.atWarn()
                 .addKeyValue("mirror", mirror.name())
@@ -244,7 +249,7 @@ final class TruncationPlanner {
                 .addKeyValue("firstMissing", firstMissing)
                 .addKeyValue("sourceStart", sourceStart)
                 .log("Retention gap: the destination log restarts at the source log start offset");
-        part.onRetentionGap(text);
+        part.onRetentionGap(gap);
         // The start offset is the mark, because the gap may have grown after a crash.
         LogTruncator.Plan plan = new LogTruncator.Plan(
                 Kind.RETENTION_GAP,
@@ -254,7 +259,7 @@ final class TruncationPlanner {
                 sourceStart - 1,
                 sourceStart,
                 -1,
-                text + "; the destination log was emptied and restarts at the source log start offset",
+                gap.cause() + "; the destination log was emptied and restarts at the source log start offset",
                 false);
         run(part, current, plan, () -> {
             mirror.meters().retentionGap(sourceStart - firstMissing);
@@ -264,16 +269,12 @@ final class TruncationPlanner {
 
     /** Records the gap, which is a loss even though mirroring halts, and fails the partition. */
     private void halt(
-            PartitionAlignment part,
-            BooleanSupplier current,
-            long firstMissing,
-            long sourceStart,
-            String text,
-            String remedy) {
+            PartitionAlignment part, BooleanSupplier current, long firstMissing, long sourceStart, Notice gap) {
+        String text = gap.cause();
         // The mark differs from that of the entry for continuing.
         LedgerEntry entry = gapEntry(
                 part, firstMissing, sourceStart, ~sourceStart, text + "; nothing was truncated on the destination");
-        recordGap(part, current, entry, text, () -> part.owner().failed(Failure.permanent(text + remedy)));
+        recordGap(part, current, entry, text, () -> part.owner().failed(Failure.permanent(gap)));
     }
 
     private LedgerEntry gapEntry(PartitionAlignment part, long first, long sourceStart, long mark, String action) {
@@ -303,23 +304,17 @@ final class TruncationPlanner {
                 },
                 failure -> {
                     if (current.getAsBoolean()) {
-                        String why = text + "; the ledger cannot be written: " + Texts.reason(failure);
+                        Notice why = StatusCode.LEDGER_WRITE_FAILED.of(text, Texts.reason(failure));
                         part.owner().failed(Failure.realign(why));
                     }
                 });
     }
 
-    private String howToContinue() {
-        return ". To continue at the source's log start offset, run kagami configs "
-                + "--alter --entity-type cluster-mirrors --entity-name " + mirror.name()
-                + " --add-config retention.gap.policy=continue and then recover the topic";
-    }
-
     private void run(PartitionAlignment part, BooleanSupplier current, LogTruncator.Plan plan, Runnable then) {
         Consumer<Throwable> broken = failure -> {
-            String text = "removing destination records failed: " + Texts.reason(failure);
+            Notice cause = StatusCode.TRUNCATION_FAILED.of(Texts.reason(failure));
             boolean storage = Causes.of(failure) instanceof StorageFault;
-            part.owner().failed(storage ? Failure.storage(text) : Failure.realign(text));
+            part.owner().failed(storage ? Failure.storage(cause) : Failure.realign(cause));
         };
         guard.check(part, current, () -> truncator.run(part, plan, current, then, broken), why -> part.owner()
                 .failed(why));

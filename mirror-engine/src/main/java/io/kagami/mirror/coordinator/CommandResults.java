@@ -130,7 +130,7 @@ final class CommandResults {
         if (unfinished.isEmpty()) {
             return result;
         }
-        String cause = source.isReachable() ? "" : "; " + source.status();
+        String cause = source.isReachable() ? "" : "; " + source.state().text();
         return new TopicResult(
                 result.topic(),
                 (short) 0,

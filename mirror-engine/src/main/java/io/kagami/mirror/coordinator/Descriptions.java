@@ -6,7 +6,6 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.LeftOut;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.Stall;
 import io.kagami.mirror.core.StartOffsets;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
@@ -21,13 +20,15 @@ import io.kagami.protocol.MirrorMessages.MirrorLoss;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Builds the response to describe. A number that is not known is -1, never 0. Used on the mirror's loop only. */
@@ -40,8 +41,14 @@ final class Descriptions {
         this.source = source;
     }
 
-    /** @param notes sentences about the mirror as a whole */
-    MirrorDescription of(StatusSnapshot statuses, boolean withPartitions, List<String> notes, List<MirrorSync> syncs) {
+    /** @param notes about the mirror as a whole */
+    MirrorDescription of(
+            StatusSnapshot statuses,
+            boolean withPartitions,
+            List<Notice> notes,
+            List<Notice> held,
+            List<MirrorSync> syncs) {
+        MirrorHealth health = new MirrorHealth(source.state(), notes(statuses, notes), held);
         List<MirrorTopicDescription> topics = mirror.cluster().topicsOf(mirror.name()).stream()
                 .sorted(Comparator.comparing(LocalTopic::name))
                 .map(topic -> topic(topic, statuses.of(topic.name()), withPartitions))
@@ -52,46 +59,44 @@ final class Descriptions {
                 null,
                 source.pinned(),
                 String.join(",", mirror.config().bootstrapServers()),
-                summary(statuses, notes),
+                health.text(),
                 topics,
                 syncs,
                 mirror.options().retry().maxAttempts(),
                 mirror.ledger().countAll(mirror.name()).entrySet().stream()
                         .map(kind -> new MirrorLoss(kind.getKey(), kind.getValue()))
-                        .toList());
+                        .toList(),
+                null,
+                health);
     }
 
-    private String summary(StatusSnapshot statuses, List<String> notes) {
-        List<String> sentences = new ArrayList<>(List.of(source.status()));
-        mirror.cluster().fullDisks().ifPresent(sentences::add);
+    private List<Notice> notes(StatusSnapshot statuses, List<Notice> others) {
+        List<Notice> notes = new ArrayList<>(source.notes());
+        mirror.cluster().fullDisks().ifPresent(disks -> notes.add(StatusCode.DISK_FULL.of(disks)));
         statuses.all()
                 .map(part -> part.fetch().slowedBy())
                 .filter(Objects::nonNull)
                 .distinct()
-                .forEach(sentences::add);
-        sentences.addAll(statuses.notes());
+                .forEach(notes::add);
+        notes.addAll(statuses.notes());
+        addShared(notes, statuses, part -> part.isUnknown() ? StatusCode.STATE_UNKNOWN.of(part.note()) : null);
+        notes.addAll(others);
+        Notice offline = StatusCode.NOT_MIRRORING.of();
+        addShared(
+                notes,
+                statuses,
+                part -> part.phase() == Phase.MIRRORING && part.log().isEmpty() ? offline : null);
+        addShared(notes, statuses, part -> part.stall().orElse(null));
+        return notes;
+    }
+
+    /** Adds each distinct notice once, with the names of its partitions and the note of the first. */
+    private static void addShared(List<Notice> notes, StatusSnapshot statuses, Function<PartitionStatus, Notice> of) {
         statuses.all()
-                .filter(PartitionStatus::isUnknown)
-                .collect(Collectors.groupingBy(PartitionStatus::note, TreeMap::new, Collectors.toList()))
-                .forEach((reason, parts) -> sentences.add("the state of " + names(parts) + " is unknown: " + reason));
-        sentences.addAll(notes);
-        List<PartitionStatus> offline = statuses.all()
-                .filter(part -> part.phase() == Phase.MIRRORING && part.log().isEmpty())
-                .toList();
-        if (!offline.isEmpty()) {
-            sentences.add(
-                    "not mirroring because the destination log is offline (see the server log): " + names(offline));
-        }
-        Map<Stall, List<PartitionStatus>> stalls = new EnumMap<>(Stall.class);
-        statuses.all().forEach(part -> part.stall()
-                .ifPresent(reason ->
-                        stalls.computeIfAbsent(reason, key -> new ArrayList<>()).add(part)));
-        stalls.forEach((reason, stalled) -> {
-            String note = stalled.get(0).note();
-            sentences.add("no progress in " + names(stalled) + ": " + reason.text()
-                    + (note == null ? "" : " (" + note + ")"));
-        });
-        return String.join("; ", sentences);
+                .filter(part -> of.apply(part) != null)
+                .collect(Collectors.groupingBy(of, LinkedHashMap::new, Collectors.toList()))
+                .forEach((notice, parts) -> notes.add(notice.with("partitions", names(parts))
+                        .with("detail", parts.get(0).note())));
     }
 
     private static String names(List<PartitionStatus> parts) {
@@ -129,8 +134,10 @@ final class Descriptions {
                 ageMs(fetch.sourceEnd().measuredAtMs()),
                 fetch.mirroredBytes(),
                 state == null ? 0 : state.retryAttempt(),
-                part.details().isEmpty() ? null : String.join("; ", part.details()),
-                leftOut(part.id(), starts));
+                part.text(),
+                leftOut(part.id(), starts),
+                part.error(),
+                part.details());
     }
 
     private MirrorLeftOut leftOut(MirrorPartition id, StartOffsets starts) {

@@ -17,6 +17,8 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
 import io.kagami.protocol.client.UnusableListing;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -240,15 +242,10 @@ final class Discovery {
                 due.add(found.topic());
             } else if (finding instanceof Finding.Missing lost) {
                 if (informed) {
-                    onSuspicion(
-                            lost.topic(),
-                            0,
-                            stillMissing,
-                            "the topic was deleted on the source; the destination keeps its records."
-                                    + " Use --stop to make it a regular, writable topic");
+                    onSuspicion(lost.topic(), 0, stillMissing, StatusCode.TOPIC_DELETED.of());
                 }
             } else if (finding instanceof Finding.Recreated recreated) {
-                fail(recreated.topic(), 0, Texts.recreated(recreated.is(), recreated.was()));
+                fail(recreated.topic(), 0, StatusCode.TOPIC_RECREATED.of(recreated.is(), recreated.was()));
                 leaders.send(recreated.topic(), leader -> leader.recordRecreation(recreated.topic(), recreated.is()));
             } else if (finding instanceof Finding.Identified known) {
                 identified.put(known.topic(), known.is());
@@ -260,8 +257,7 @@ final class Discovery {
                         shrunk.topic(),
                         shrunk.to(),
                         stillMissing,
-                        "the topic has " + shrunk.to() + " partitions on the source and " + shrunk.from()
-                                + " on the destination");
+                        StatusCode.PARTITIONS_REMOVED.of(shrunk.to(), shrunk.from()));
             } else if (finding instanceof Finding.Excluded) {
                 exclusion.pause(); // covers all excluded topics
             } else if (finding instanceof Finding.Occupied taken) {
@@ -303,27 +299,26 @@ final class Discovery {
     }
 
     /** Explains why topics are not mirrored. The list is bounded. */
-    List<String> notes() {
-        List<String> notes = new ArrayList<>(exclusion.notes());
+    List<Notice> notes() {
+        List<Notice> notes = new ArrayList<>(exclusion.notes());
         notes.addAll(unmirrored.notes());
         if (listingFailure != null && includesPatterns()) {
-            notes.add("topics.include finds only exact names: " + listingFailure);
+            notes.add(StatusCode.LISTING_FAILED.of(listingFailure));
         }
         if (nothingVisible && source.isReachable()) {
-            notes.add("topics.include matches no topic at "
-                    + String.join(",", mirror.config().bootstrapServers())
-                    + "; topics without a DESCRIBE or READ ACL for the mirror's principal are not listed");
+            notes.add(StatusCode.NO_TOPIC_VISIBLE.of(
+                    String.join(",", mirror.config().bootstrapServers())));
         }
         return notes;
     }
 
     /** The selected source topics that are not mirrored, or only partially, with the reasons. */
-    Map<String, String> unmirrored(TopicSelector selected) {
-        Map<String, String> reasons = unmirrored.reasons();
+    Map<String, Notice> unmirrored(TopicSelector selected) {
+        Map<String, Notice> reasons = unmirrored.reasons();
         for (String name : mirror.config().includedNames()) {
             if (source.faults().isDenied(AclOperation.DESCRIBE, name)
                     && mirror.cluster().topic(name).isEmpty()) {
-                reasons.put(name, "allow the mirror's principal READ and DESCRIBE_CONFIGS on the topic");
+                reasons.put(name, StatusCode.TOPIC_DENIED.of("READ and DESCRIBE_CONFIGS"));
             }
         }
         reasons.keySet().removeIf(topic -> !selected.matches(topic));
@@ -331,7 +326,7 @@ final class Discovery {
     }
 
     /** Fails the partitions from {@code first} upwards if two consecutive refreshes lack them. */
-    private void onSuspicion(String topic, int first, Map<String, Long> stillMissing, String text) {
+    private void onSuspicion(String topic, int first, Map<String, Long> stillMissing, Notice cause) {
         Long since = missing.get(topic);
         if (since == null) {
             stillMissing.put(topic, mirror.executor().elapsedMs());
@@ -344,7 +339,7 @@ final class Discovery {
             if (statuses.all()
                     .noneMatch(part -> part.id().partition() >= first
                             && (part.isUnknown() || part.fetch().servedAtMs() > sinceMs))) {
-                fail(topic, first, text);
+                fail(topic, first, cause);
             }
         });
     }
@@ -356,7 +351,7 @@ final class Discovery {
                 epoch = Math.max(epoch, info.leaderEpoch());
             }
         }
-        String refusal = EpochFence.refusal(epoch);
+        Notice refusal = EpochFence.refusal(epoch);
         if (refusal != null) {
             fail(grown.topic(), 0, refusal);
             return;
@@ -372,8 +367,7 @@ final class Discovery {
                             .log("Added partitions to match the source topic");
                 },
                 failure -> unmirrored.failed(
-                        grown.topic(),
-                        "increasing the partition count to " + grown.to() + " failed: " + Texts.reason(failure)));
+                        grown.topic(), StatusCode.PARTITIONS_NOT_ADDED.of(grown.to(), Texts.reason(failure))));
     }
 
     private void onCreated(List<TopicResult> results) {
@@ -387,7 +381,7 @@ final class Discovery {
                         .addKeyValue("topic", result.topic())
                         .log("Discovered a source topic");
             } else {
-                unmirrored.failed(result.topic(), "mirroring could not be started: " + result.errorMessage());
+                unmirrored.failed(result.topic(), StatusCode.TOPIC_NOT_STARTED.of(result.errorMessage()));
             }
         }
     }
@@ -396,7 +390,7 @@ final class Discovery {
     private void checkLoops() {
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
             if (topic.desired() == Desired.MIRRORING) {
-                source.mirrors().loop(topic.name()).ifPresent(loop -> fail(topic.name(), 0, loop.text()));
+                source.mirrors().loop(topic.name()).ifPresent(loop -> fail(topic.name(), 0, loop.cause()));
             }
         }
     }
@@ -407,7 +401,7 @@ final class Discovery {
     }
 
     /** Each refresh repeats this, so a lost request is only late. */
-    private void fail(String topic, int firstPartition, String reason) {
+    private void fail(String topic, int firstPartition, Notice reason) {
         leaders.send(topic, leader -> leader.fail(topic, firstPartition, reason));
     }
 }

@@ -3,7 +3,6 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Drain;
-import io.kagami.mirror.core.Stall;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -16,6 +15,8 @@ import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -187,7 +188,7 @@ final class DrainRun {
             if (reason != null) {
                 String detail = part.state() != null && part.state().errorMessage() != null
                         ? part.state().errorMessage()
-                        : part.stall().map(Stall::text).orElse(null);
+                        : part.stall().map(Notice::text).orElse(null);
                 reasons.add("partition " + part.id().partition() + ": " + reason
                         + (detail == null ? "" : " (" + detail + ")"));
             }
@@ -203,7 +204,7 @@ final class DrainRun {
             return "the source end offset is unknown: " + end.error();
         }
         if (local.isEmpty()) {
-            return part.isUnknown() ? part.note() : Stall.LOG_OFFLINE.text();
+            return part.isUnknown() ? part.note() : StatusCode.LOG_OFFLINE.of().text();
         }
         long lag = end.offset() - part.fetch().mirroredEnd();
         if (lag < 0) {

@@ -7,6 +7,8 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,9 +26,8 @@ final class ExcludedTopics {
     private static final int NAMED_MAX = 10;
     private static final List<String> VENDOR_PATTERNS = List.of("_confluent.*", "_redpanda.*");
     private static final TopicSelector VENDOR_TOPICS = TopicSelector.of(VENDOR_PATTERNS, List.of());
-    static final String VENDOR_ADVICE =
-            "named like a vendor's internal topic; to exclude such topics, set topics.exclude="
-                    + TopicSelector.EXCLUDE_DEFAULT + "," + String.join(",", VENDOR_PATTERNS);
+    static final Notice VENDOR_ADVICE =
+            StatusCode.VENDOR_TOPICS.of(TopicSelector.EXCLUDE_DEFAULT + "," + String.join(",", VENDOR_PATTERNS));
 
     private final MirrorContext mirror;
     private boolean pausing;
@@ -81,34 +82,22 @@ final class ExcludedTopics {
         return !config.filters().containsKey(MirrorKey.TOPICS_EXCLUDE) && VENDOR_TOPICS.includes(topic);
     }
 
-    /** Sentences on the topics that are excluded, or probably should be; bounded. */
-    List<String> notes() {
-        List<String> notes = new ArrayList<>(pausedNotes());
+    /** The topics that are excluded, or probably should be; bounded. */
+    List<Notice> notes() {
+        List<Notice> notes = new ArrayList<>();
+        Map<String, String> paused = excluded(Desired.PAUSED);
+        if (!paused.isEmpty()) {
+            notes.add(StatusCode.TOPICS_EXCLUDED.of(
+                    Texts.list(paused.keySet(), topic -> topic + " (" + paused.get(topic) + ")", NAMED_MAX)));
+        }
         List<String> vendors = mirror.cluster().topicsOf(mirror.name()).stream()
                 .filter(topic -> topic.desired() == Desired.MIRRORING && isVendorTopic(mirror.config(), topic.name()))
                 .map(LocalTopic::name)
                 .sorted()
                 .toList();
         if (!vendors.isEmpty()) {
-            notes.add(Texts.some(vendors) + ": " + VENDOR_ADVICE);
+            notes.add(VENDOR_ADVICE.with(Notice.SUBJECTS, Texts.some(vendors)));
         }
         return notes;
-    }
-
-    /** Names the paused topics and their patterns, up to a limit. */
-    private List<String> pausedNotes() {
-        Map<String, String> paused = excluded(Desired.PAUSED);
-        if (paused.isEmpty()) {
-            return List.of();
-        }
-        List<String> named = new ArrayList<>();
-        paused.forEach((topic, rule) -> {
-            if (named.size() < NAMED_MAX) {
-                named.add(topic + " (" + rule + ")");
-            }
-        });
-        String more = paused.size() > NAMED_MAX ? " and " + (paused.size() - NAMED_MAX) + " more" : "";
-        return List.of("paused because topics.exclude matches: " + String.join(", ", named) + more
-                + "; these topics stay read-only until they are stopped");
     }
 }

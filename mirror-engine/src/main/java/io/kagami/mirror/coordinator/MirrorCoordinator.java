@@ -22,6 +22,8 @@ import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -131,9 +133,8 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                 mirror.topicNames(),
                 statuses -> mirror.whenDone(
                         counted, done -> response.complete(description(statuses, withPartitions)), failure -> {
-                            List<String> notes = new ArrayList<>(statuses.notes());
-                            notes.add("the loss ledger cannot be read, so its entries may be missing here: "
-                                    + Texts.reason(failure));
+                            List<Notice> notes = new ArrayList<>(statuses.notes());
+                            notes.add(StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
                             response.complete(
                                     description(new StatusSnapshot(statuses.byTopic(), notes), withPartitions));
                         }));
@@ -149,15 +150,10 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         return descriptions.of(
                 statuses,
                 withPartitions,
-                notes(),
+                Stream.concat(starter.notes().stream(), discovery.notes().stream())
+                        .toList(),
+                syncs.held(),
                 Stream.concat(syncs.report().stream(), stops.drains().stream()).toList());
-    }
-
-    /** Sentences about topics that are not mirrored, and configs that are not applied. */
-    private List<String> notes() {
-        return Stream.of(starter.notes(), discovery.notes(), syncs.held())
-                .flatMap(List::stream)
-                .toList();
     }
 
     @Override

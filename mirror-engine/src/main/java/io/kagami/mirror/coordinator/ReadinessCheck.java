@@ -12,6 +12,7 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.Findings;
 import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
@@ -21,8 +22,9 @@ import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
@@ -81,14 +83,11 @@ final class ReadinessCheck {
 
     /** The source's topics are read again, because a new topic or partition would be lost whole. */
     void begin() {
-        mirror.executor()
-                .after(
-                        SOURCE_TIMEOUT_MS,
-                        () -> onSource(
-                                Set.of(), "the source did not respond within " + SOURCE_TIMEOUT_MS / 1000 + " s"));
+        Notice timedOut = StatusCode.SOURCE_TIMED_OUT.of(SOURCE_TIMEOUT_MS / 1000);
+        mirror.executor().after(SOURCE_TIMEOUT_MS, () -> onSource(Set.of(), timedOut));
         Consumer<ClusterMetadata> listed = metadata -> onSource(SourceCluster.userTopics(metadata), null);
         Consumer<Throwable> failed =
-                failure -> onSource(Set.of(), "the source's topics cannot be read: " + Texts.reason(failure));
+                failure -> onSource(Set.of(), StatusCode.TOPICS_UNREADABLE.of(Texts.reason(failure)));
         if (mirror.config().discovery() == null) {
             source.metadata(names(), listed, failed);
         } else {
@@ -101,7 +100,7 @@ final class ReadinessCheck {
     }
 
     /** @param problem null if the source has responded */
-    private void onSource(Set<String> sourceTopics, String problem) {
+    private void onSource(Set<String> sourceTopics, Notice problem) {
         if (sourceRead) {
             return;
         }
@@ -110,13 +109,12 @@ final class ReadinessCheck {
         if (problem != null) {
             add(Severity.ERROR, "SOURCE", problem);
         }
-        Map<String, String> unmirrored = discovery.unmirrored(selected);
+        Map<String, Notice> unmirrored = discovery.unmirrored(selected);
         sourceTopics.stream()
                 .filter(topic -> selected.matches(topic)
                         && mirror.covers(topic)
                         && mirror.cluster().topic(topic).isEmpty())
-                .forEach(topic -> unmirrored.putIfAbsent(
-                        topic, "it is new on the source, and is started at the next metadata refresh"));
+                .forEach(topic -> unmirrored.putIfAbsent(topic, StatusCode.TOPIC_IS_NEW.of()));
         unmirrored.forEach(
                 (topic, reason) -> findings.add(new MirrorFinding(Severity.ERROR, "NOT_MIRRORED", topic, reason)));
         syncs.compareGroups(
@@ -124,32 +122,25 @@ final class ReadinessCheck {
     }
 
     private CheckClusterMirrorResponse result(StatusSnapshot statuses) {
-        findings.addAll(Findings.unmatched(selection, Severity.ERROR));
+        selection.refused().forEach(result -> findings.add(Findings.refused(Severity.ERROR, "NO_MATCH", result)));
         if (active.isEmpty() && selection.refused().isEmpty()) {
-            add(Severity.ERROR, "NO_MATCH", "no topic is being mirrored");
+            add(Severity.ERROR, "NO_MATCH", StatusCode.NO_ACTIVE_TOPIC.of());
         }
         List<String> stopped = selection.topics().stream()
                 .filter(topic -> topic.desired() == Desired.STOPPED)
                 .map(LocalTopic::name)
                 .toList();
         if (!stopped.isEmpty() && !active.isEmpty()) {
-            add(
-                    Severity.WARNING,
-                    "STOPPED",
-                    Texts.some(stopped) + ": stopped, so the lag does not cover newer records on the source;"
-                            + " use --start to mirror them again, or --exclude if they have moved");
+            add(Severity.WARNING, "STOPPED", StatusCode.TOPICS_STOPPED.of().with(Notice.SUBJECTS, Texts.some(stopped)));
         }
         statuses.notes().forEach(note -> add(Severity.WARNING, "SOURCE", note));
         long lagMs = checkPartitions(statuses);
-        syncs.problems(names()).forEach(problem -> add(Severity.ERROR, "SYNC", "the last sync failed: " + problem));
+        syncs.problems(names()).forEach(problem -> add(Severity.ERROR, "SYNC", StatusCode.SYNC_FAILED.of(problem)));
         syncs.report().forEach(this::checkSync);
-        mirror.ledger()
-                .count(mirror.name())
-                .forEach((kind, entries) -> add(
-                        Severity.WARNING,
-                        "LEDGER",
-                        "the loss ledger has " + entries + " " + kind + "; run kagami ledger --mirror "
-                                + mirror.name()));
+        mirror.ledger().count(mirror.name()).forEach((kind, entries) -> {
+            Notice losses = StatusCode.LEDGER_ENTRIES.of(entries, kind).with("mirror", mirror.name());
+            add(Severity.WARNING, "LEDGER", losses);
+        });
         return new CheckClusterMirrorResponse(
                 (short) 0,
                 null,
@@ -162,8 +153,8 @@ final class ReadinessCheck {
     /** Returns the largest lag, or -1 if one is unknown. */
     private long checkPartitions(StatusSnapshot statuses) {
         Map<At, PartitionStatus> reported = statuses.byPartition();
-        Map<String, List<String>> states = new LinkedHashMap<>();
-        Map<String, List<String>> lags = new LinkedHashMap<>();
+        Findings states = new Findings();
+        Findings lags = new Findings();
         LongSummaryStatistics lagsMs = new LongSummaryStatistics();
         for (LocalTopic topic : active) {
             for (MirrorPartition id : mirror.partitionsOf(topic)) {
@@ -181,47 +172,38 @@ final class ReadinessCheck {
                 if (part.reportedPhase() != Phase.MIRRORING
                         || part.log().isEmpty()
                         || (lag < 0 && mirror.cluster().lacksSpace(id))) {
-                    String state = part.stateName()
-                            + (part.details().isEmpty() ? "" : " (" + String.join("; ", part.details()) + ")");
-                    states.computeIfAbsent(state, key -> new ArrayList<>()).add(id.toString());
+                    states.add(
+                            StatusCode.PARTITION_STATE.of(part.stateName()).with("details", part.text()),
+                            id.toString());
                 } else {
                     String figures = lag < 0
                             ? ""
                             : " (" + lag + " records"
                                     + (lagMs < 0 ? "" : String.format(Locale.ROOT, ", %.1f s", lagMs / 1000.0)) + ")";
+                    String stall = part.stall().map(Notice::text).orElse(null);
                     FailoverLag.problem(lag, lagMs, maxLagMs)
-                            .map(problem -> problem
-                                    + part.stall()
-                                            .map(stall -> "; no progress: " + stall.text())
-                                            .orElse(""))
-                            .ifPresent(problem -> lags.computeIfAbsent(problem, key -> new ArrayList<>())
-                                    .add(id + figures));
+                            .ifPresent(problem -> lags.add(problem.with("stall", stall), id + figures));
                 }
             }
             int onSource = source.partitions(topic.name());
             if (onSource > topic.partitions()) {
-                findings.add(new MirrorFinding(
-                        Severity.ERROR,
-                        "NOT_MIRRORED",
-                        topic.name(),
-                        "the source has " + onSource + " partitions, the destination " + topic.partitions()));
+                Notice counts = StatusCode.PARTITION_COUNT.of(onSource, topic.partitions());
+                findings.add(new MirrorFinding(Severity.ERROR, "NOT_MIRRORED", topic.name(), counts));
             }
         }
-        findings.addAll(Findings.shared(Severity.ERROR, "STATE", states));
-        findings.addAll(Findings.shared(Severity.ERROR, "LAG", lags));
+        findings.addAll(states.as(Severity.ERROR, "STATE"));
+        findings.addAll(lags.as(Severity.ERROR, "LAG"));
         return lagsMs.getCount() == 0 || lagsMs.getMin() < 0 ? -1 : lagsMs.getMax();
     }
 
     private void checkSync(MirrorSync sync) {
         if (sync.errorMessage() == null && sync.lastSuccessAgoMs() < 0) {
-            add(Severity.ERROR, "SYNC", "the sync of " + sync.name() + " has not completed yet");
+            add(Severity.ERROR, "SYNC", StatusCode.SYNC_PENDING.of(sync.name()));
         }
-        sync.notes().stream()
-                .filter(note -> note.startsWith("differs: "))
-                .forEach(note -> add(Severity.WARNING, "SYNC", sync.name() + ": " + note));
+        sync.details().differences().forEach(notice -> add(Severity.WARNING, "SYNC", notice.with("sync", sync.name())));
     }
 
-    private void add(Severity severity, String kind, String text) {
-        findings.add(new MirrorFinding(severity, kind, null, text));
+    private void add(Severity severity, String kind, Notice notice) {
+        findings.add(new MirrorFinding(severity, kind, null, notice));
     }
 }

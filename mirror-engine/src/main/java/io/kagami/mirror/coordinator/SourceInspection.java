@@ -12,6 +12,9 @@ import io.kagami.protocol.PatternList;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Node;
+import io.kagami.protocol.config.MirrorMakerFile;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -46,6 +49,8 @@ final class SourceInspection {
     private final Map<Integer, String> unreachable = new TreeMap<>();
     private final Map<AclOperation, List<String>> denied = new EnumMap<>(AclOperation.class);
     private final SortedSet<String> groups = new TreeSet<>();
+    private final List<PatternMatch> matches = new ArrayList<>();
+    private final List<Notice> warnings = new ArrayList<>();
     /** Null until the source has listed them. */
     private SortedSet<String> topics;
 
@@ -62,6 +67,7 @@ final class SourceInspection {
      */
     record Result(
             SourceCheck check,
+            List<Notice> warnings,
             Map<Integer, String> unreachable,
             Map<AclOperation, List<String>> denied,
             boolean aclsKnown) {}
@@ -174,41 +180,38 @@ final class SourceInspection {
             return;
         }
         finished = true;
-        SourceCheck check = new SourceCheck(new ArrayList<>(), new ArrayList<>());
+
         boolean groupsKnown = topics != null && unlistedBrokers == 0;
         mirror.config().filters().forEach((key, patterns) -> {
             switch (key) {
                 case GROUPS_INCLUDE, GROUPS_EXCLUDE ->
-                    match(key, patterns, groupsKnown ? groups : null, "source group", check);
+                    match(key, patterns, groupsKnown ? groups : null, "source group");
                 case PROPERTIES_EXCLUDE ->
-                    match(key, patterns, new TreeSet<>(mirror.cluster().configNames()), "topic config", check);
-                default -> match(key, patterns, topics, "source topic", check);
+                    match(key, patterns, new TreeSet<>(mirror.cluster().configNames()), "topic config");
+                default -> match(key, patterns, topics, "source topic");
             }
         });
         if (mirror.config().isSecured()
                 && topics != null
                 && topics.isEmpty()
                 && mirror.config().discovery() == null) {
-            check.warnings()
-                    .add(
-                            "the source lists no topic; if it has topics, the mirror's principal lacks READ and DESCRIBE_CONFIGS ACLs on them");
+            warnings.add(StatusCode.NO_TOPIC_LISTED.of());
         }
         if (mirror.config().isSecured()
                 && groupsKnown
                 && groups.isEmpty()
                 && !mirror.config().syncs().groups().isEmpty()) {
-            check.warnings()
-                    .add(
-                            "the source lists no group; if it has groups, allow the mirror's principal DESCRIBE on them, or their offsets are not synced");
+            warnings.add(StatusCode.NO_GROUP_LISTED.of());
         }
-        done.accept(new Result(check, new TreeMap<>(unreachable), Map.copyOf(denied), aclsKnown));
+        SourceCheck check =
+                new SourceCheck(matches, warnings.stream().map(Notice::text).toList());
+        done.accept(new Result(check, warnings, new TreeMap<>(unreachable), Map.copyOf(denied), aclsKnown));
     }
 
     /** @param names null if the source has not listed them */
-    private static void match(
-            MirrorKey key, List<String> patterns, SortedSet<String> names, String subject, SourceCheck check) {
+    private void match(MirrorKey key, List<String> patterns, SortedSet<String> names, String subject) {
         if (names == null) {
-            check.warnings().add(key.key() + " could not be checked against the source");
+            warnings.add(StatusCode.FILTER_NOT_CHECKED.of(key.key()));
         }
         List<String> defaults = PatternList.split(key.fallback());
         for (String pattern : patterns) {
@@ -217,15 +220,13 @@ final class SourceInspection {
                 List<String> found = names.stream()
                         .filter(TopicSelector.of(List.of(pattern), List.of())::includes)
                         .toList();
-                check.matches()
-                        .add(new PatternMatch(
-                                key.key(),
-                                pattern,
-                                found.size(),
-                                found.stream().limit(EXAMPLES_MAX).toList()));
-                matchesNothing = found.isEmpty() && !defaults.contains(pattern);
+                List<String> examples = found.stream().limit(EXAMPLES_MAX).toList();
+                matches.add(new PatternMatch(key.key(), pattern, found.size(), examples));
+                matchesNothing = found.isEmpty()
+                        && !defaults.contains(pattern)
+                        && !MirrorMakerFile.isStandardExclusion(key.key(), pattern);
             }
-            PatternAdvice.warning(key.key(), pattern, matchesNothing, subject).ifPresent(check.warnings()::add);
+            PatternAdvice.warning(key.key(), pattern, matchesNothing, subject).ifPresent(warnings::add);
         }
     }
 }

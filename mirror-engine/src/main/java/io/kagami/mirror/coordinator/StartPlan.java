@@ -14,6 +14,7 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.source.SourceSizes;
+import io.kagami.mirror.status.Findings;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.mirror.sync.AclGate;
 import io.kagami.mirror.sync.AclPreview;
@@ -24,6 +25,8 @@ import io.kagami.protocol.MirrorMessages.PlannedTopic;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -103,12 +106,9 @@ public final class StartPlan {
 
     /** The plan of a source that did not respond. */
     public static PlanClusterMirrorResponse unreachable(MirrorConfig config, Throwable failure) {
-        MirrorFinding finding = new MirrorFinding(
-                Severity.ERROR,
-                "SOURCE",
-                null,
-                "the source at " + String.join(",", config.bootstrapServers()) + " cannot be used: "
-                        + Texts.reason(failure));
+        Notice cause =
+                StatusCode.SOURCE_UNUSABLE.of(String.join(",", config.bootstrapServers()), Texts.reason(failure));
+        MirrorFinding finding = new MirrorFinding(Severity.ERROR, "SOURCE", null, cause);
         return new PlanClusterMirrorResponse(
                 (short) 0, null, null, 0, 0, config.startPosition().toString(), List.of(), List.of(finding));
     }
@@ -137,11 +137,7 @@ public final class StartPlan {
             } else if (discovered
                     && topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()
                     && !words.contains(name)) {
-                add(
-                        Severity.ERROR,
-                        "MISSING_ACL",
-                        name,
-                        "allow the mirror's principal READ and DESCRIBE_CONFIGS on the topic");
+                add(Severity.ERROR, "MISSING_ACL", name, StatusCode.TOPIC_DENIED.of("READ and DESCRIBE_CONFIGS"));
             } else if (topic.errorCode() == 0 && !names.contains(name)) {
                 exclusion(topic).ifPresent(rule -> put(name, EXCLUDED, rule));
             }
@@ -200,9 +196,9 @@ public final class StartPlan {
         if (refused) {
             refused(result);
         } else if (local.isPresent() && !active) {
-            add(Severity.WARNING, "EXISTING_TOPIC", name, result.errorMessage());
+            add(Severity.WARNING, "EXISTING_TOPIC", name, StatusCode.TOPIC_PREVIEW.of(result.errorMessage()));
         } else if (local.isEmpty() && !mirror.config().startPosition().isEarliest()) {
-            add(Severity.WARNING, "START_POSITION", name, result.errorMessage());
+            add(Severity.WARNING, "START_POSITION", name, StatusCode.TOPIC_PREVIEW.of(result.errorMessage()));
         }
     }
 
@@ -217,32 +213,25 @@ public final class StartPlan {
                     case UNKNOWN_TOPIC_OR_PARTITION -> "NO_MATCH";
                     default -> clash ? "NAME_CLASH" : "REFUSED";
                 };
-        add(Severity.ERROR, kind, result.topic(), result.errorMessage());
+        findings.add(Findings.refused(Severity.ERROR, kind, result));
     }
 
     private void onInspected(SourceInspection.Result inspected) {
-        inspected
-                .unreachable()
-                .forEach((id, reason) -> add(
-                        Severity.ERROR,
-                        "UNREACHABLE_BROKER",
-                        null,
-                        "source broker " + id + " cannot be reached at its advertised address: " + reason));
+        inspected.unreachable().forEach((id, reason) -> {
+            Notice unreachable = StatusCode.BROKER_UNREACHABLE.of(reason).with("broker", id);
+            add(Severity.ERROR, "UNREACHABLE_BROKER", null, unreachable);
+        });
         for (String topic : inspected.denied().getOrDefault(AclOperation.READ, List.of())) {
-            add(Severity.ERROR, "MISSING_ACL", topic, "allow the mirror's principal READ on the topic");
+            add(Severity.ERROR, "MISSING_ACL", topic, StatusCode.TOPIC_DENIED.of(AclOperation.READ));
             put(topic, REFUSED, rule(topic).orElse(""));
         }
         if (!inspected.aclsKnown() && mirror.config().isSecured()) {
-            add(
-                    Severity.UNKNOWN,
-                    "MISSING_ACL",
-                    null,
-                    "READ ACLs were not checked: the source did not report the principal's operations, which needs Kafka 2.3");
+            add(Severity.UNKNOWN, "MISSING_ACL", null, StatusCode.READ_NOT_CHECKED.of());
         }
-        inspected.check().warnings().forEach(warning -> add(Severity.WARNING, "FILTER", null, warning));
+        inspected.warnings().forEach(warning -> add(Severity.WARNING, "FILTER", null, warning));
         List<String> started = withAction(CREATE, ADOPT, MIRRORED);
         if (started.isEmpty() && findings.stream().noneMatch(finding -> finding.severity() == Severity.ERROR)) {
-            add(Severity.ERROR, "NO_MATCH", null, "no source topic would be mirrored");
+            add(Severity.ERROR, "NO_MATCH", null, StatusCode.NOTHING_TO_MIRROR.of());
         }
         compareConfigs(started);
         List<Integer> reachable = metadata.nodes().keySet().stream()
@@ -260,28 +249,22 @@ public final class StartPlan {
     /** Topics with the same difference share a finding. */
     private void compareConfigs(List<String> started) {
         boolean acceptsAll = mirror.config().syncs().destructiveConfigs();
-        Map<String, List<String>> topicsByText = new LinkedHashMap<>();
+        Findings differences = new Findings();
         for (String topic : started) {
             EffectiveConfigs wanted = configs.last(topic).orElse(null);
             if (configs.isDenied(topic)) {
-                add(
-                        Severity.WARNING,
-                        "MISSING_ACL",
-                        topic,
-                        "its configs would not be synced; allow the mirror's principal DESCRIBE_CONFIGS on the topic");
+                add(Severity.WARNING, "MISSING_ACL", topic, StatusCode.CONFIGS_WOULD_NOT_SYNC.of());
             } else if (wanted == null) {
-                add(Severity.UNKNOWN, "CONFIG", topic, "the source did not return its configs");
+                add(Severity.UNKNOWN, "CONFIG", topic, StatusCode.CONFIGS_NOT_RETURNED.of());
             } else {
                 boolean accepted = acceptsAll || mirror.cluster().topic(topic).isEmpty();
                 mirror.destinationConfigs(mirror.cluster().configs(topic))
                         .synced(wanted, accepted)
-                        .differences(wanted, accepted, "would be held until --recover --accept-config")
-                        .forEach(text -> topicsByText
-                                .computeIfAbsent(text, key -> new ArrayList<>())
-                                .add(topic));
+                        .differences(wanted, accepted, StatusCode.CONFIG_WOULD_BE_HELD::of)
+                        .forEach(notice -> differences.add(notice, topic));
             }
         }
-        findings.addAll(Findings.shared(Severity.WARNING, "CONFIG", topicsByText));
+        findings.addAll(differences.as(Severity.WARNING, "CONFIG"));
     }
 
     private void checkAclSync(List<String> started, Runnable then) {
@@ -293,7 +276,7 @@ public final class StartPlan {
 
     private void respond(SourceSizes.Sizes sizes) {
         if (sizes.problem() != null) {
-            add(Severity.UNKNOWN, "DISK", null, "the size of the source topics is unknown: " + sizes.problem());
+            add(Severity.UNKNOWN, "DISK", null, StatusCode.SIZE_UNKNOWN.of(sizes.problem()));
         }
         List<PlannedTopic> sized = topics.values().stream()
                 .map(topic -> new PlannedTopic(
@@ -328,7 +311,7 @@ public final class StartPlan {
                         topic, action, metadata.topics().get(topic).partitions().size(), -1, detail));
     }
 
-    private void add(Severity severity, String kind, String topic, String text) {
-        findings.add(new MirrorFinding(severity, kind, topic, text));
+    private void add(Severity severity, String kind, String topic, Notice notice) {
+        findings.add(new MirrorFinding(severity, kind, topic, notice));
     }
 }

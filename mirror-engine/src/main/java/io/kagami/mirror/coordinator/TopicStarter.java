@@ -17,6 +17,7 @@ import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import io.kagami.protocol.status.Notice;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -69,7 +70,7 @@ final class TopicStarter {
     }
 
     /** Names the topic configs that could not be applied, newest last. The list is bounded. */
-    List<String> notes() {
+    List<Notice> notes() {
         return overrides.notes();
     }
 
@@ -295,7 +296,7 @@ final class TopicStarter {
                             result.errorMessage(),
                             configs.get(result.topic()).warning(),
                             ExcludedTopics.isVendorTopic(mirror.config(), result.topic())
-                                    ? ExcludedTopics.VENDOR_ADVICE
+                                    ? ExcludedTopics.VENDOR_ADVICE.text()
                                     : null)
                     .filter(Objects::nonNull)
                     .collect(Collectors.joining("; "));
@@ -364,9 +365,9 @@ final class TopicStarter {
             ClusterMetadata.Topic topic, Map<String, String> configs, Start start, Consumer<TopicResult> done) {
         Map<Integer, Integer> epochs = new HashMap<>();
         for (PartitionInfo info : topic.partitions()) {
-            String refusal = EpochFence.refusal(info.leaderEpoch());
+            Notice refusal = EpochFence.refusal(info.leaderEpoch());
             if (refusal != null) {
-                done.accept(new TopicResult(topic.name(), Errors.INVALID_REQUEST.code(), refusal));
+                done.accept(new TopicResult(topic.name(), Errors.INVALID_REQUEST.code(), refusal.text()));
                 return;
             }
             epochs.put(info.partition(), EpochFence.initial(info.leaderEpoch()));

@@ -13,6 +13,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.status.Findings;
 import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
@@ -22,9 +23,10 @@ import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyRange;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -45,7 +47,7 @@ final class TopicVerification {
     private final CompletableFuture<VerifyMirrorTopicsResponse> response;
     private final List<MirrorFinding> findings = new ArrayList<>();
     private final List<VerifyRange> ranges = new ArrayList<>();
-    private final Map<String, List<String>> unknown = new LinkedHashMap<>();
+    private final Findings unknown = new Findings();
 
     /** Where the stop of each failed-over partition ended mirroring. Later records are the destination's own. */
     private final Map<MirrorPartition, Long> mirroredEnds = new HashMap<>();
@@ -67,9 +69,9 @@ final class TopicVerification {
     }
 
     void begin() {
-        findings.addAll(Findings.unmatched(selection, Severity.UNKNOWN));
+        selection.refused().forEach(result -> findings.add(Findings.refused(Severity.UNKNOWN, "NO_MATCH", result)));
         if (selection.topics().isEmpty() && selection.refused().isEmpty()) {
-            findings.add(new MirrorFinding(Severity.UNKNOWN, "NO_MATCH", null, "no topic of the mirror is selected"));
+            findings.add(new MirrorFinding(Severity.UNKNOWN, "NO_MATCH", null, StatusCode.NO_TOPIC_SELECTED.of()));
         }
         List<LocalTopic> stopped = selection.topics().stream()
                 .filter(topic -> topic.desired() == Desired.STOPPED)
@@ -113,19 +115,13 @@ final class TopicVerification {
                 Errors error =
                         onSource == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.forCode(onSource.errorCode());
                 findings.add(new MirrorFinding(
-                        Severity.UNKNOWN,
-                        "RECORDS",
-                        topic.name(),
-                        "the source does not serve the topic: " + error.name()));
+                        Severity.UNKNOWN, "RECORDS", topic.name(), StatusCode.TOPIC_NOT_SERVED.of(error.name())));
                 continue;
             }
             if (topic.desired() != Desired.STOPPED && onSource.partitions().size() != topic.partitions()) {
-                findings.add(new MirrorFinding(
-                        Severity.ERROR,
-                        "PARTITIONS",
-                        topic.name(),
-                        "the source has " + onSource.partitions().size() + " partitions, the destination "
-                                + topic.partitions()));
+                Notice counts =
+                        StatusCode.PARTITION_COUNT.of(onSource.partitions().size(), topic.partitions());
+                findings.add(new MirrorFinding(Severity.ERROR, "PARTITIONS", topic.name(), counts));
             }
             for (MirrorPartition id : mirror.partitionsOf(topic)) {
                 PartitionStatus part = reported.getOrDefault(
@@ -133,15 +129,10 @@ final class TopicVerification {
                 addRange(topic, part, ends.get(SourceKey.of(topic, id.partition())));
             }
         }
-        findings.addAll(Findings.shared(Severity.UNKNOWN, "RECORDS", unknown));
+        findings.addAll(unknown.as(Severity.UNKNOWN, "RECORDS"));
         if (!stopped.isEmpty()) {
-            findings.add(
-                    new MirrorFinding(
-                            Severity.WARNING,
-                            "FAILED_OVER",
-                            null,
-                            Texts.some(stopped)
-                                    + ": failed over, so group offsets, configs and records after the failover were not compared"));
+            Notice failedOver = StatusCode.FAILED_OVER.of().with(Notice.SUBJECTS, Texts.some(stopped));
+            findings.add(new MirrorFinding(Severity.WARNING, "FAILED_OVER", null, failedOver));
         }
         if (active.isEmpty()) {
             respond();
@@ -157,16 +148,16 @@ final class TopicVerification {
         MirrorPartition id = part.id();
         Position log = part.log().orElse(null);
         boolean stopped = topic.desired() == Desired.STOPPED;
-        String problem = null;
+        Notice problem = null;
         if (log == null) {
-            problem = part.isUnknown() ? part.note() : "the destination log is offline";
+            problem = part.isUnknown() ? StatusCode.STATE_UNKNOWN.of(part.note()) : StatusCode.LOG_OFFLINE.of();
         } else if (sourceEnd.error() != null) {
-            problem = "the source's end offset is unknown: " + sourceEnd.error();
+            problem = StatusCode.SOURCE_END_UNKNOWN.of(sourceEnd.error());
         } else if (stopped && !mirroredEnds.containsKey(id)) {
-            problem = "the offset at which it failed over is unknown";
+            problem = StatusCode.STOP_OFFSET_UNKNOWN.of();
         }
         if (problem != null) {
-            unknown.computeIfAbsent(problem, key -> new ArrayList<>()).add(id.toString());
+            unknown.add(problem, id.toString());
             return;
         }
         long end = Math.min(log.highWatermark(), stopped ? mirroredEnds.get(id) : Long.MAX_VALUE);

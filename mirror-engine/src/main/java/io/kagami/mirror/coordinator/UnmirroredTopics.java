@@ -1,5 +1,8 @@
 package io.kagami.mirror.coordinator;
 
+import io.kagami.mirror.Texts;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -7,7 +10,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,11 +17,11 @@ import org.slf4j.LoggerFactory;
 final class UnmirroredTopics {
     private static final Logger LOG = LoggerFactory.getLogger(UnmirroredTopics.class);
     private static final int NAMED_MAX = 10;
-    private static final String OCCUPIED = "a destination topic outside this mirror has the same name";
+    private static final Notice OCCUPIED = StatusCode.TOPIC_NAME_TAKEN.of();
 
     private final String mirror;
     private final SortedSet<String> occupied = new TreeSet<>();
-    private final SortedMap<String, String> failed = new TreeMap<>();
+    private final SortedMap<String, Notice> failed = new TreeMap<>();
 
     UnmirroredTopics(String mirror) {
         this.mirror = mirror;
@@ -37,7 +39,7 @@ final class UnmirroredTopics {
     }
 
     /** The topic could not be created or grown. The next refresh retries. */
-    void failed(String topic, String why) {
+    void failed(String topic, Notice why) {
         if (!why.equals(failed.put(topic, why))) {
             warn(topic, why);
         }
@@ -52,39 +54,31 @@ final class UnmirroredTopics {
         failed.keySet().retainAll(topics);
     }
 
-    private void warn(String topic, String why) {
+    private void warn(String topic, Notice why) {
         LOG.atWarn()
                 .addKeyValue("mirror", mirror)
                 .addKeyValue("topic", topic)
-                .addKeyValue("reason", why)
+                .addKeyValue("reason", why.text())
                 .log("A source topic is not mirrored, or only partially");
     }
 
     /** The reason for each topic. */
-    SortedMap<String, String> reasons() {
-        SortedMap<String, String> reasons = new TreeMap<>(failed);
+    SortedMap<String, Notice> reasons() {
+        SortedMap<String, Notice> reasons = new TreeMap<>(failed);
         occupied.forEach(topic -> reasons.put(topic, OCCUPIED));
         return reasons;
     }
 
     /** For describe. The list is bounded. */
-    List<String> notes() {
-        List<String> notes = new ArrayList<>();
+    List<Notice> notes() {
+        List<Notice> notes = new ArrayList<>();
         if (!occupied.isEmpty()) {
-            notes.add("not mirrored because destination topics outside this mirror have the same names: "
-                    + some(occupied));
+            notes.add(StatusCode.TOPIC_NAMES_TAKEN.of(Texts.list(occupied, topic -> topic, NAMED_MAX)));
         }
         if (!failed.isEmpty()) {
-            notes.add("not mirrored, or only partially: "
-                    + some(failed.entrySet().stream()
-                            .map(each -> each.getKey() + " (" + each.getValue() + ")")
-                            .toList()));
+            notes.add(StatusCode.TOPICS_NOT_MIRRORED.of(Texts.list(
+                    failed.keySet(), topic -> topic + " (" + failed.get(topic).text() + ")", NAMED_MAX)));
         }
         return notes;
-    }
-
-    private static String some(Collection<String> all) {
-        String named = all.stream().limit(NAMED_MAX).collect(Collectors.joining(", "));
-        return all.size() > NAMED_MAX ? named + " and " + (all.size() - NAMED_MAX) + " more" : named;
     }
 }

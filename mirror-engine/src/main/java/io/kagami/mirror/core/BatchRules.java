@@ -2,6 +2,7 @@ package io.kagami.mirror.core;
 
 import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.mirror.core.EpochFence.Action;
+import io.kagami.protocol.status.StatusCode;
 
 /** May the batches of an answer be appended? Asked after the walk (length, magic, CRC, order) and before the append. */
 public final class BatchRules {
@@ -42,27 +43,24 @@ public final class BatchRules {
         if (walk.batches() == 0) {
             return walk.fault() == null
                     ? new Verdict.Nothing()
-                    : new Verdict.Failed(Failure.retryable("invalid data from the source: " + walk.fault()));
+                    : new Verdict.Failed(Failure.retryable(StatusCode.CORRUPT_BATCH.of(walk.fault())));
         }
         long restartAt = -1;
         if (walk.firstOffset() < facts.askedOffset()) {
             if (!facts.localEmpty()) {
                 // it may have lost its newest records and written others
                 return new Verdict.Failed(
-                        Failure.realign(
-                                "the source responded to a fetch from offset " + facts.askedOffset()
-                                        + " with a batch that begins at " + walk.firstOffset()
-                                        + " and overlaps mirrored records; a source that changes batch boundaries between fetches cannot be mirrored"));
+                        Failure.realign(StatusCode.BATCH_OVERLAPS.of(facts.askedOffset(), walk.firstOffset())));
             }
             if (walk.nextOffset() <= facts.askedOffset()) {
-                return new Verdict.Failed(Failure.retryable("the source responded to a fetch from offset "
-                        + facts.askedOffset() + " with batches that end at " + walk.nextOffset()));
+                return new Verdict.Failed(
+                        Failure.retryable(StatusCode.BATCH_TOO_LOW.of(facts.askedOffset(), walk.nextOffset())));
             }
             restartAt = walk.firstOffset();
         }
         if (walk.firstEpoch() >= 0 && walk.firstEpoch() < facts.askedEpoch()) {
-            return new Verdict.Failed(Failure.realign("the source sent leader epoch " + walk.firstEpoch()
-                    + " at offset " + walk.firstOffset() + " after epoch " + facts.askedEpoch()));
+            return new Verdict.Failed(Failure.realign(
+                    StatusCode.EPOCH_OUT_OF_ORDER.of(walk.firstEpoch(), walk.firstOffset(), facts.askedEpoch())));
         }
         if (facts.metadataEpoch() >= 0 && walk.maxEpoch() > facts.metadataEpoch()) {
             return new Verdict.RefreshMetadata("a batch has leader epoch " + walk.maxEpoch()
@@ -70,7 +68,7 @@ public final class BatchRules {
         }
         EpochFence.Verdict fence = EpochFence.judge(walk.maxEpoch(), facts.metadataEpoch(), facts.localEpoch());
         if (fence.action() == Action.FAIL) {
-            return new Verdict.Failed(Failure.permanent(fence.text()));
+            return new Verdict.Failed(Failure.permanent(fence.cause()));
         }
         if (fence.action() == Action.FENCE) {
             return new Verdict.Fence();

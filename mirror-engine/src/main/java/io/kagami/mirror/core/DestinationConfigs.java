@@ -2,6 +2,8 @@ package io.kagami.mirror.core;
 
 import io.kagami.mirror.core.ConfigRules.Action;
 import io.kagami.mirror.core.ConfigRules.Change;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -10,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
@@ -25,9 +28,6 @@ public record DestinationConfigs(
         UnaryOperator<String> defaults,
         Predicate<String> excluded,
         BinaryOperator<String> problem) {
-
-    /** Ends the sentence about a config that is deliberately not synced. */
-    public static final String EXCLUDED = " (topic.properties.exclude)";
 
     /** The value in effect, or null for an unknown key. */
     public String value(String key) {
@@ -59,21 +59,20 @@ public record DestinationConfigs(
     }
 
     /**
-     * One sentence for each held or refused change, and for each other value whose difference an application can notice.
+     * One notice for each held or refused change, and for each other value whose difference an application can notice.
      *
-     * @param held introduces a held change
+     * @param held makes the notice for a held change from its description
      */
-    public List<String> differences(EffectiveConfigs source, boolean accepted, String held) {
-        List<String> sentences = new ArrayList<>();
+    public List<Notice> differences(EffectiveConfigs source, boolean accepted, Function<String, Notice> held) {
+        List<Notice> differences = new ArrayList<>();
         Set<String> named = new HashSet<>();
         for (Change change : changes(source, accepted)) {
             if (change.action() != Action.APPLY) {
                 named.add(change.key());
-                sentences.add(
+                differences.add(
                         change.action() == Action.HELD
-                                ? held + ": " + change.why()
-                                : change.key() + "=" + change.value() + " on the source is not synced: "
-                                        + change.why());
+                                ? held.apply(change.why()).with("config", change.key())
+                                : StatusCode.CONFIG_REFUSED.of(change.key(), change.value(), change.why()));
             }
         }
         new TreeMap<>(source.values()).forEach((key, wanted) -> {
@@ -81,10 +80,10 @@ public record DestinationConfigs(
             if (EffectiveConfigs.isNoticeable(key)
                     && !named.contains(key)
                     && !wanted.trim().equals(actual)) {
-                sentences.add(key + " is " + wanted + " on the source and " + (actual == null ? "unset" : actual)
-                        + " on the destination" + (excluded.test(key) ? EXCLUDED : ""));
+                StatusCode code = excluded.test(key) ? StatusCode.CONFIG_EXCLUDED : StatusCode.CONFIG_DIFFERS;
+                differences.add(code.of(key, wanted, actual == null ? "unset" : actual));
             }
         });
-        return sentences;
+        return differences;
     }
 }

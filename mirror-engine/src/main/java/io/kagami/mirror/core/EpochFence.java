@@ -1,5 +1,8 @@
 package io.kagami.mirror.core;
 
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+
 /**
  * Keeps the local leader epoch at or above every mirrored epoch. A consumer that holds a committed epoch above its metadata's refreshes
  * metadata for ever, so no batch is appended whose epoch the local leader has not passed.
@@ -24,12 +27,12 @@ public final class EpochFence {
         APPEND_AND_RAISE,
         /** Do not append: raise the local epoch to the target first. */
         FENCE,
-        /** Do not append: the partition fails with the text. */
+        /** Do not append: the partition fails with the cause. */
         FAIL
     }
 
     /** @param target epoch to raise to, -1 when there is nothing to raise */
-    public record Verdict(Action action, int target, String text) {}
+    public record Verdict(Action action, int target, Notice cause) {}
 
     /** First local epoch of a new mirror partition; an unknown source epoch (-1) counts as 0. */
     public static int initial(int sourceEpoch) {
@@ -37,10 +40,8 @@ public final class EpochFence {
     }
 
     /** Null, or why a source epoch can't be followed at the start of a partition. */
-    public static String refusal(int sourceEpoch) {
-        return sourceEpoch > EPOCH_MAX
-                ? "source leader epoch " + sourceEpoch + " exceeds the supported maximum of " + EPOCH_MAX
-                : null;
+    public static Notice refusal(int sourceEpoch) {
+        return sourceEpoch > EPOCH_MAX ? StatusCode.EPOCH_TOO_HIGH.of(sourceEpoch, EPOCH_MAX) : null;
     }
 
     /**
@@ -54,12 +55,7 @@ public final class EpochFence {
             return new Verdict(Action.FAIL, -1, refusal(source));
         }
         if (Math.subtractExact((long) source, localEpoch) > JUMP_MAX) {
-            return new Verdict(
-                    Action.FAIL,
-                    -1,
-                    "source leader epoch jumped to " + source + " while the destination's is " + localEpoch
-                            + "; a jump of more than " + JUMP_MAX
-                            + " is treated as an error. Use --recover to accept it");
+            return new Verdict(Action.FAIL, -1, StatusCode.EPOCH_JUMPED.of(source, localEpoch, JUMP_MAX));
         }
         int target = initial(source);
         if (batchEpoch > localEpoch) {

@@ -1,5 +1,7 @@
 package io.kagami.mirror.core;
 
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.Optional;
 
 /** Decides whether one partition can fail over now within an acceptable lag. */
@@ -23,14 +25,14 @@ public final class FailoverLag {
         return caughtUpAtMs < 0 ? -1 : Math.max(1, nowMs - caughtUpAtMs);
     }
 
-    /** Why the lag is not acceptable. The text has no figures, so that partitions can share it. */
-    public static Optional<String> problem(long lag, long lagMs, long maxLagMs) {
+    /** Why the lag is not acceptable. The notice has no figures, so that partitions can share it. */
+    public static Optional<Notice> problem(long lag, long lagMs, long maxLagMs) {
         if (lag < 0) {
-            return Optional.of("the lag is unknown, because the source has not confirmed its end offset");
+            return Optional.of(StatusCode.LAG_UNKNOWN.of());
         }
         if (lagMs < 0) {
-            return Optional.of("the mirror has not caught up yet");
+            return Optional.of(StatusCode.NOT_CAUGHT_UP.of());
         }
-        return lagMs > maxLagMs ? Optional.of("the lag is above --max-lag") : Optional.empty();
+        return lagMs > maxLagMs ? Optional.of(StatusCode.LAG_TOO_HIGH.of()) : Optional.empty();
     }
 }

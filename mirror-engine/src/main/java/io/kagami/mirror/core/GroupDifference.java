@@ -1,26 +1,21 @@
 package io.kagami.mirror.core;
 
 import io.kagami.mirror.core.SyncedOffset.State;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 
 /** How a group's offset on the destination differs from the source's. Receipts store the names. */
 public enum GroupDifference {
-    SKIPPED("groups skipped because a member on the destination subscribes to the topic"),
-    AHEAD("groups ahead of the source"),
-    BEHIND("groups behind the source"),
-    CLAMPED("groups whose source offset was beyond the mirrored records"),
-    LEFT_OUT("groups that would skip records, because their source offset is before the start position"),
-    GONE("groups gone from the source, whose offsets are kept"),
-    DESTINATION_ONLY("groups with no known offset on the source");
+    SKIPPED,
+    AHEAD,
+    BEHIND,
+    CLAMPED,
+    LEFT_OUT,
+    GONE,
+    DESTINATION_ONLY;
 
-    private final String text;
-
-    GroupDifference(String text) {
-        this.text = text;
-    }
-
-    /** Introduces a list of such groups. */
-    public String text() {
-        return text;
+    public Notice notice(String groups) {
+        return StatusCode.valueOf("GROUPS_" + name()).of(groups);
     }
 
     /** Whether it follows from lag, from the start position, or from a group that does not exist on the source. */

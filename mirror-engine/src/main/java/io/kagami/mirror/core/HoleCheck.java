@@ -1,6 +1,8 @@
 package io.kagami.mirror.core;
 
 import io.kagami.log.core.BatchHeader;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 
 /**
@@ -21,7 +23,7 @@ public final class HoleCheck {
         /** The first {@code bytes} have no hole that is not confirmed; 0 = ask again from the same offset. */
         record Take(int bytes) implements Verdict {}
 
-        record Refuse(String text) implements Verdict {}
+        record Refuse(Notice cause) implements Verdict {}
     }
 
     /**
@@ -40,8 +42,7 @@ public final class HoleCheck {
             // a compressed message of v0/v1 carries its last offset: nothing to tell a hole by
             if (base > expected && BatchHeader.magic(batches, at) >= 2) {
                 if (highWatermark >= 0 && base >= highWatermark) {
-                    return new Verdict.Refuse("the source sent a batch at offset " + base
-                            + ", at or above its high watermark " + highWatermark);
+                    return new Verdict.Refuse(StatusCode.BATCH_TOO_HIGH.of(base, highWatermark));
                 }
                 // what follows in the same answer would contradict a damaged offset; behind the last batch nothing does
                 boolean vouched = at + BatchHeader.sizeInBytes(batches, at) < start + validBytes;

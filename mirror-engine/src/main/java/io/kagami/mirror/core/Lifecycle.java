@@ -13,6 +13,8 @@ import static io.kagami.mirror.core.Phase.ULE_RECOVERY;
 
 import io.kagami.mirror.core.Decision.Illegal;
 import io.kagami.mirror.core.Decision.Step;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
@@ -26,14 +28,6 @@ import java.util.Set;
 public final class Lifecycle {
     /** Where the pauses of a failure that is retried for ever stop growing: a few seconds by default. */
     private static final int ENDLESS_ATTEMPTS = 6;
-
-    private static final String RECOPY_TEXT = "the partition is being recopied at an operator's request";
-
-    /** What earlier versions stored in place of {@link #RECOPY_TEXT}. Stored states are compared with both, so neither may change. */
-    private static final String LEGACY_RECOPY_TEXT = "it is copied anew, as an operator asked";
-
-    private static final String ROLLED_BACK_TEXT =
-            "the stored state of this stop was lost, as after an unclean election in __mirror_state; the partition was already writable";
 
     /** Target state to the states it may be entered from. */
     private static final Map<Phase, Set<Phase>> FROM = new EnumMap<>(Phase.class);
@@ -117,9 +111,9 @@ public final class Lifecycle {
         if (s.previous() == STOPPED || s.previous() == UNSETTLED_RECOVER) {
             return go(s, LOG_ALIGNMENT, causeOnRetry(s.previous()), 0, null, new Effect.Align());
         }
-        if (s.previous() == FAILED || (s.previous() == LOG_ALIGNMENT && s.errorMessage() != null)) {
-            String text = s.errorMessage() == null ? "the partition had failed before it was paused" : s.errorMessage();
-            return go(s, FAILED, LOG_ALIGNMENT, -1, text);
+        if (s.previous() == FAILED || (s.previous() == LOG_ALIGNMENT && s.error() != null)) {
+            return go(
+                    s, FAILED, LOG_ALIGNMENT, -1, s.error() == null ? StatusCode.FAILED_BEFORE_PAUSE.of() : s.error());
         }
         return go(s, LOG_ALIGNMENT, null, 0, null, new Effect.Align());
     }
@@ -200,7 +194,7 @@ public final class Lifecycle {
     /** No fetch and no append is in flight. */
     public static Decision onQuiet(PartitionState s) {
         if (s != null && s.phase() == PAUSING) {
-            return go(s, PAUSED, s.previous(), 0, s.errorMessage());
+            return go(s, PAUSED, s.previous(), 0, s.error());
         }
         if (s != null && s.phase() == STOPPING) {
             return new Step(s, List.of(new Effect.HandOver()));
@@ -220,12 +214,12 @@ public final class Lifecycle {
         if (s == null || s.phase() != STOPPING) {
             return illegal(s, "already writable");
         }
-        return go(s, STOPPED, null, 0, ROLLED_BACK_TEXT, new Effect.Release());
+        return go(s, STOPPED, null, 0, StatusCode.STOP_STATE_LOST.of(), new Effect.Release());
     }
 
     /** See {@link #onAlreadyWritable}. */
     public static boolean wasRolledBack(PartitionState s) {
-        return s != null && s.phase() == STOPPED && s.errorMessage() != null;
+        return s != null && s.phase() == STOPPED && s.error() != null;
     }
 
     /** @param jitter in [0, 1) */
@@ -240,7 +234,7 @@ public final class Lifecycle {
         // A recover that fails does not settle what an earlier alignment has left open.
         Phase cause = before == UNSETTLED_RECOVER ? LOG_ALIGNMENT : before;
         if (failure.permanent()) {
-            return go(s, FAILED, cause, -1, failure.text(), new Effect.StopFetch());
+            return go(s, FAILED, cause, -1, failure.cause(), new Effect.StopFetch());
         }
         if (s != null && s.phase() == FAILED) {
             return new Step(s, List.of());
@@ -249,17 +243,16 @@ public final class Lifecycle {
         if (failure.endless()) {
             attempt = Math.min(attempt, ENDLESS_ATTEMPTS);
         } else if (!policy.allows(attempt)) {
-            String text = policy.maxAttempts() == 0
-                    ? failure.text()
-                    : failure.text() + " (gave up after " + policy.maxAttempts() + " attempts)";
-            return go(s, FAILED, cause, -1, text, new Effect.StopFetch());
+            Notice last =
+                    failure.cause().with(Notice.ATTEMPTS, policy.maxAttempts() == 0 ? null : policy.maxAttempts());
+            return go(s, FAILED, cause, -1, last, new Effect.StopFetch());
         }
         return go(
                 s,
                 FAILED,
                 before,
                 attempt,
-                failure.text(),
+                failure.cause(),
                 new Effect.StopFetch(),
                 new Effect.RetryAfter(policy.delayMs(attempt, jitter)));
     }
@@ -271,11 +264,17 @@ public final class Lifecycle {
         }
         return switch (wanted) {
             case STOPPED -> go(s, STOPPING, s.previous(), s.retryAttempt(), null, new Effect.Quiesce());
-            case PAUSED -> go(s, PAUSING, pausedFrom(s), 0, s.errorMessage(), new Effect.Quiesce());
+            case PAUSED -> go(s, PAUSING, pausedFrom(s), 0, s.error(), new Effect.Quiesce());
             case MIRRORING ->
                 s.previous() == MIRRORING
                         ? go(s, MIRRORING, null, s.retryAttempt(), null, new Effect.Fetch())
-                        : go(s, LOG_ALIGNMENT, causeOnRetry(kept(s)), s.retryAttempt(), toMend(s), new Effect.Align());
+                        : go(
+                                s,
+                                LOG_ALIGNMENT,
+                                causeOnRetry(kept(s)),
+                                s.retryAttempt(),
+                                earlierFailure(s),
+                                new Effect.Align());
         };
     }
 
@@ -302,7 +301,7 @@ public final class Lifecycle {
     public static boolean awaitsRecopy(PartitionState s) {
         return s.phase() == FAILED
                 && s.retryAttempt() > 0
-                && (RECOPY_TEXT.equals(s.errorMessage()) || LEGACY_RECOPY_TEXT.equals(s.errorMessage()));
+                && StatusCode.RECOPYING.of().equals(s.error());
     }
 
     /** The operator asks for another try; of a partition that has not failed this changes nothing. */
@@ -314,12 +313,12 @@ public final class Lifecycle {
             return new Step(s, List.of());
         }
         Phase asked = kept(s) == STOPPED ? STOPPED : FAILED;
-        return go(s, LOG_ALIGNMENT, asked, 0, toMend(s), new Effect.Align());
+        return go(s, LOG_ALIGNMENT, asked, 0, earlierFailure(s), new Effect.Align());
     }
 
     /** Of a failed partition: what an alignment is told of it, so that it can be stopped as easily as before. */
-    private static String toMend(PartitionState s) {
-        return s.unsettled() ? null : s.errorMessage();
+    private static Notice earlierFailure(PartitionState s) {
+        return s.unsettled() ? null : s.error();
     }
 
     /** The operator wants all copied anew: by way of FAILED, from where an alignment on command begins. */
@@ -329,7 +328,8 @@ public final class Lifecycle {
         }
         boolean runs = s.phase() == MIRRORING || s.phase() == EPOCH_FENCING || s.phase() == ULE_RECOVERY;
         if (wanted == Desired.MIRRORING && runs) {
-            return go(s, FAILED, FAILED, 1, RECOPY_TEXT, new Effect.StopFetch(), new Effect.RetryAfter(1));
+            return go(
+                    s, FAILED, FAILED, 1, StatusCode.RECOPYING.of(), new Effect.StopFetch(), new Effect.RetryAfter(1));
         }
         if (wanted == Desired.MIRRORING && s.phase() == LOG_ALIGNMENT) {
             return go(s, LOG_ALIGNMENT, kept(s) == STOPPED ? STOPPED : FAILED, 0, null, new Effect.Align());
@@ -393,8 +393,8 @@ public final class Lifecycle {
         return previous == FAILED && s.unsettled() ? LOG_ALIGNMENT : previous;
     }
 
-    private static String keptError(PartitionState s) {
-        return s != null && s.phase() == FAILED ? s.errorMessage() : null;
+    private static Notice keptError(PartitionState s) {
+        return s != null && s.phase() == FAILED ? s.error() : null;
     }
 
     private static Decision illegal(PartitionState s, String event) {
@@ -402,7 +402,7 @@ public final class Lifecycle {
     }
 
     private static Decision go(
-            PartitionState s, Phase to, Phase previous, int attempt, String error, Effect... effects) {
+            PartitionState s, Phase to, Phase previous, int attempt, Notice error, Effect... effects) {
         Phase from = s == null ? null : s.phase();
         if (!legal(from, to)) {
             return new Illegal("no transition from " + (from == null ? "none" : from) + " to " + to);

@@ -1,5 +1,6 @@
 package io.kagami.mirror.core;
 
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -62,12 +63,8 @@ public final class LoopRules {
         loop.add(own);
         String hops = String.join(" -> ", loop);
         if (own.equals(path.get(path.size() - 1))) {
-            return Optional.of(Failure.permanent("the reverse mirror is not stopped: the source mirrors topic " + topic
-                    + " from this cluster (mirror " + view.mirror() + " on the source, path " + hops
-                    + "); stop the topic in that mirror first; nothing was truncated"));
+            return Optional.of(Failure.permanent(StatusCode.REVERSE_MIRROR.of(topic, view.mirror(), hops)));
         }
-        return Optional.of(Failure.permanent("mirroring topic " + topic
-                + " would create a loop: its records on the source come from this cluster (path " + hops
-                + "); stop one of these mirrors first; nothing was truncated"));
+        return Optional.of(Failure.permanent(StatusCode.MIRROR_LOOP.of(topic, hops)));
     }
 }

@@ -1,5 +1,7 @@
 package io.kagami.mirror.core;
 
+import io.kagami.protocol.status.StatusCode;
+
 /**
  * Where two logs stand to each other. The source's high watermark is never evidence of divergence (a new leader's lags): only the end
  * of our last epoch at the source is.
@@ -69,8 +71,7 @@ public final class OffsetRules {
         if (answer.epoch() < 0 || answer.endOffset() < 0) {
             int undefined = f.undefinedBefore() + 1;
             return undefined >= UNDEFINED_MAX
-                    ? new Verdict.Failed(Failure.permanent("the source has no end offset for leader epoch "
-                            + f.lastEpoch() + " of the last destination batch"))
+                    ? new Verdict.Failed(Failure.permanent(StatusCode.EPOCH_UNKNOWN.of(f.lastEpoch())))
                     : new Verdict.AskAgain(undefined);
         }
         if (answer.epoch() == f.lastEpoch() && answer.endOffset() >= f.localEnd()) {

@@ -1,5 +1,7 @@
 package io.kagami.mirror.core;
 
+import io.kagami.protocol.status.Notice;
+
 /**
  * Durable state of one mirror partition.
  *
@@ -10,11 +12,11 @@ package io.kagami.mirror.core;
  *     (a recover command) or ULE_RECOVERY (a failed recovery). For MIRRORING, non-null marks a recopy that has caught up. For
  *     EPOCH_FENCING, LOG_ALIGNMENT marks the end of a start or a recover command. Otherwise null
  * @param retryAttempt attempts so far; -1 = permanent failure
- * @param errorMessage of FAILED, of a pause that interrupted it, of the LOG_ALIGNMENT that retries it, and of a stop whose stored state was lost; else null
+ * @param error of FAILED, of a pause that interrupted it, of the LOG_ALIGNMENT that retries it, and of a stop whose stored state was lost; else null
  * @param recoveryIndex metadata index of the last recover request that the partition applied; 0 if none
  */
 public record PartitionState(
-        Phase phase, int stateEpoch, Phase previous, int retryAttempt, String errorMessage, long recoveryIndex) {
+        Phase phase, int stateEpoch, Phase previous, int retryAttempt, Notice error, long recoveryIndex) {
     /**
      * As {@link #previous}: a retriable failure or a pause has interrupted the recover of an {@link #unsettled} partition. PAUSING is never a previous
      * state otherwise. A field of its own would change the layout of calls between nodes.
@@ -22,14 +24,18 @@ public record PartitionState(
     static final Phase UNSETTLED_RECOVER = Phase.PAUSING;
 
     /** The state of a partition that has applied no recover request. */
-    public PartitionState(Phase phase, int stateEpoch, Phase previous, int retryAttempt, String errorMessage) {
-        this(phase, stateEpoch, previous, retryAttempt, errorMessage, 0);
+    public PartitionState(Phase phase, int stateEpoch, Phase previous, int retryAttempt, Notice error) {
+        this(phase, stateEpoch, previous, retryAttempt, error, 0);
+    }
+
+    /** The error's sentences, or null. */
+    public String errorMessage() {
+        return error == null ? null : error.text();
     }
 
     /** This state with the recover request at the given index marked as applied. The index never decreases. */
     public PartitionState recovered(long index) {
-        return new PartitionState(
-                phase, stateEpoch, previous, retryAttempt, errorMessage, Math.max(recoveryIndex, index));
+        return new PartitionState(phase, stateEpoch, previous, retryAttempt, error, Math.max(recoveryIndex, index));
     }
 
     /**
@@ -38,7 +44,7 @@ public record PartitionState(
      */
     public boolean unsettled() {
         return switch (phase) {
-            case LOG_ALIGNMENT -> errorMessage == null;
+            case LOG_ALIGNMENT -> error == null;
             case ULE_RECOVERY -> true;
             case FAILED, PAUSING, PAUSED ->
                 previous == Phase.LOG_ALIGNMENT || previous == Phase.ULE_RECOVERY || previous == UNSETTLED_RECOVER;

@@ -1,6 +1,8 @@
 package io.kagami.mirror.core;
 
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -29,18 +31,15 @@ public final class PatternAdvice {
      *
      * @param subject what the pattern selects, such as "topic of the source"
      */
-    public static Optional<String> warning(String key, String pattern, boolean matchesNothing, String subject) {
+    public static Optional<Notice> warning(String key, String pattern, boolean matchesNothing, String subject) {
         Optional<String> meant = globAsRegex(pattern);
-        if (!matchesNothing && meant.isEmpty()) {
-            return Optional.empty();
+        if (!matchesNothing) {
+            return meant.map(
+                    regex -> StatusCode.PATTERN_GLOB.of(key, pattern, regex).map(Printable::text));
         }
-        String finding =
-                matchesNothing ? "matches no " + subject : "looks like a glob, but is read as a regular expression";
-        String advice = meant.map(regex -> "; did you mean " + regex + "?")
-                .orElse(
-                        pattern.startsWith("\"") || pattern.startsWith("'")
-                                ? "; its quotes are part of the pattern"
-                                : "");
-        return Optional.of(Printable.text(key + ": " + pattern + " " + finding + advice));
+        boolean quoted = meant.isEmpty() && (pattern.startsWith("\"") || pattern.startsWith("'"));
+        Notice unmatched =
+                (quoted ? StatusCode.PATTERN_QUOTED : StatusCode.PATTERN_UNMATCHED).of(key, pattern, subject);
+        return Optional.of(unmatched.with("regex", meant.orElse(null)).map(Printable::text));
     }
 }

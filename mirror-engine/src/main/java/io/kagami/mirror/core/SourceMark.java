@@ -1,5 +1,8 @@
 package io.kagami.mirror.core;
 
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+
 /**
  * What a source's leader last said of a log that it is asked for by name: the only trace by which another topic of the same name can be told. Under
  * one leader epoch neither end of a log goes back.
@@ -12,18 +15,16 @@ public record SourceMark(int leaderEpoch, long start, long end) {
     public static final SourceMark NONE = new SourceMark(-1, -1, -1);
 
     /** Null, or what speaks against both being of one topic. */
-    public String contradiction(SourceMark later) {
+    public Notice contradiction(SourceMark later) {
         if (leaderEpoch < 0 || later.leaderEpoch() != leaderEpoch) {
             return null;
         }
-        String which;
         if (later.start() >= 0 && later.start() < start) {
-            which = "its log start offset decreased from " + start + " to " + later.start();
-        } else if (later.end() >= 0 && later.end() < end) {
-            which = "its end offset decreased from " + end + " to " + later.end();
-        } else {
-            return null;
+            return StatusCode.SOURCE_OFFSET_DECREASED.of("log start", start, later.start(), leaderEpoch);
         }
-        return "the topic was recreated on the source: " + which + " in leader epoch " + leaderEpoch;
+        if (later.end() >= 0 && later.end() < end) {
+            return StatusCode.SOURCE_OFFSET_DECREASED.of("end", end, later.end(), leaderEpoch);
+        }
+        return null;
     }
 }

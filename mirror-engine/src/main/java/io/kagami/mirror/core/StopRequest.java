@@ -1,5 +1,6 @@
 package io.kagami.mirror.core;
 
+import io.kagami.protocol.status.Notice;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -67,6 +68,7 @@ public record StopRequest(List<String> topics, List<String> exclude, Set<Permit>
                                                 .noneMatch(TopicSelector.of(List.of(pattern), List.of())::includes),
                                         "selected topic")))
                 .flatMap(Optional::stream)
+                .map(Notice::text)
                 .toList();
     }
 }

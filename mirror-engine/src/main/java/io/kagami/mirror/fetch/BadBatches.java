@@ -10,6 +10,8 @@ import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Salvaged;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -69,19 +71,16 @@ final class BadBatches {
         if (state.attempts < TRIES) {
             again(from, part, requested, batches);
         } else if (!aside) {
-            String way = "; set bad.batch.policy=quarantine to save the batch to a file and skip it";
-            fail(part, failure.realign() ? failure : failure.and(way));
+            fail(part, failure);
         } else {
+            String fault = failure.cause().cause();
             Optional<BadBatch> bad = BadBatch.of(batches, requested.offset(), part.sourceEnd());
             if (bad.isPresent()) {
-                quarantine(part, requested, batches, bad.get(), failure.text());
+                quarantine(part, requested, batches, bad.get(), fault);
             } else if (state.attempts < ATTEMPTS_MAX) {
                 again(from, part, requested, batches);
             } else {
-                fail(
-                        part,
-                        Failure.retryable(failure.text()
-                                + "; the batch cannot be quarantined because its end cannot be determined"));
+                fail(part, Failure.retryable(StatusCode.BATCH_END_UNKNOWN.of(fault)));
             }
         }
     }
@@ -129,7 +128,7 @@ final class BadBatches {
                 failure -> {
                     part.assignment().resume();
                     if (part.owner().action() == action) {
-                        String why = text + "; the batch could not be quarantined: " + Texts.reason(failure);
+                        Notice why = StatusCode.QUARANTINE_FAILED.of(text, Texts.reason(failure));
                         boolean storage = Causes.of(failure) instanceof StorageFault;
                         fail(part, storage ? Failure.storage(why) : Failure.retryable(why));
                     } else {

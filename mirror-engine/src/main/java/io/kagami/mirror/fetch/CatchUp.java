@@ -17,6 +17,7 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.status.Notice;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -76,7 +77,7 @@ final class CatchUp {
 
     private long pausedUntilMs;
     private MirrorExecutor.Cancel timer = () -> {};
-    private String slowedBy;
+    private Notice slowedBy;
     private boolean closed;
 
     CatchUp(
@@ -134,7 +135,7 @@ final class CatchUp {
     }
 
     /** The quota or throttle that limits it, or null. */
-    String slowedBy() {
+    Notice slowedBy() {
         return isEmpty() ? null : slowedBy;
     }
 

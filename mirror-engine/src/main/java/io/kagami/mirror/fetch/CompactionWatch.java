@@ -21,8 +21,6 @@ import org.slf4j.LoggerFactory;
  * at which each partition was last caught up is stored periodically, so that a restart hides no gap. Used on the mirror's loop only.
  */
 final class CompactionWatch {
-    static final String SUSPECT = "the partition may contain deleted keys because it was not fetched for longer than "
-            + "delete.retention.ms; use --recover --recopy to copy it again";
 
     private static final Logger LOG = LoggerFactory.getLogger(CompactionWatch.class);
     private static final String RETENTION = "delete.retention.ms";

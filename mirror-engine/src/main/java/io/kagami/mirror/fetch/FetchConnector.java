@@ -8,6 +8,8 @@ import io.kagami.mirror.source.FetchRequests;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.function.Consumer;
@@ -30,7 +32,7 @@ final class FetchConnector {
     private boolean closed;
     private int failures;
     private long lostAtMs;
-    private String trouble;
+    private Notice trouble;
 
     FetchConnector(MirrorExecutor executor, SourceCluster source, int node, LongConsumer onRoundTrip) {
         this.onRoundTrip = onRoundTrip;
@@ -45,12 +47,12 @@ final class FetchConnector {
     }
 
     /** Since when and why the broker does not respond, or null. */
-    String trouble() {
+    Notice trouble() {
         return trouble;
     }
 
     /** At most one consumer runs. A connection to another cluster than the pinned one, or one that is made after {@link #close}, is dropped. */
-    void connect(Consumer<Connection> ok, Consumer<String> unusable, Consumer<Throwable> failed) {
+    void connect(Consumer<Connection> ok, Consumer<Notice> unusable, Consumer<Throwable> failed) {
         busy = true;
         source.connect(
                 node,
@@ -61,8 +63,8 @@ final class FetchConnector {
                     } else if (version < FetchRequests.VERSION_MIN) {
                         busy = false;
                         made.close();
-                        unusable.accept("source broker " + made.node() + " supports Fetch up to version " + version
-                                + "; at least " + FetchRequests.VERSION_MIN + " is required");
+                        unusable.accept(
+                                StatusCode.FETCH_UNSUPPORTED.of(made.node(), version, FetchRequests.VERSION_MIN));
                     } else {
                         checkClusterId(made, ok, failed);
                     }
@@ -140,8 +142,7 @@ final class FetchConnector {
     void backOff(Throwable why, Runnable retry) {
         failures++;
         lostAtMs = trouble == null ? executor.nowMs() : lostAtMs;
-        trouble = "source broker " + node + " has not responded since " + Instant.ofEpochMilli(lostAtMs) + ": "
-                + Texts.reason(why);
+        trouble = StatusCode.BROKER_NOT_RESPONDING.of(node, Instant.ofEpochMilli(lostAtMs), Texts.reason(why));
         busy = true;
         long delayMs = RetryPolicy.backoffMs(failures, RECONNECT_INITIAL_MS, RECONNECT_MAX_MS, executor.jitter());
         executor.after(Math.max(delayMs, RECONNECT_INITIAL_MS / 2), () -> {

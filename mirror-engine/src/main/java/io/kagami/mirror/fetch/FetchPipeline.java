@@ -10,6 +10,7 @@ import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.OffsetLookup;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.RetentionCheck;
+import io.kagami.protocol.status.Notice;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -153,7 +154,7 @@ public final class FetchPipeline {
             return;
         }
         boolean served = part.assignment().leaderErrors() == 0 && part.isConnected();
-        Optional<String> regression = served ? Optional.empty() : source.epochRegression(id.topic(), id.partition());
+        Optional<Notice> regression = served ? Optional.empty() : source.epochRegression(id.topic(), id.partition());
         if (regression.isPresent()) {
             part.owner().failed(Failure.permanent(regression.get()));
             return;
@@ -163,7 +164,7 @@ public final class FetchPipeline {
                 source.leader(id.topic(), id.partition()).epoch(),
                 log.get().leaderEpoch());
         if (verdict.action() == EpochFence.Action.FAIL) {
-            part.owner().failed(Failure.permanent(verdict.text()));
+            part.owner().failed(Failure.permanent(verdict.cause()));
         } else if (verdict.target() >= 0) {
             part.owner().raiseEpoch(verdict.target());
         }

@@ -21,6 +21,8 @@ import io.kagami.mirror.source.SourceCluster.Leader;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.records.RecordSlices;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
@@ -108,9 +110,9 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
     /** Without topic ids, a recreated topic shows only in offsets that move backwards. */
     private boolean isRecreated(PartitionFetch part, Slot requested, PartitionData data) {
         SourceMark now = new SourceMark(requested.leaderEpoch(), data.logStartOffset(), data.highWatermark());
-        String why = part.checkMark(now);
+        Notice why = part.checkMark(now);
         if (why != null) {
-            recreation.note(part, -1, why);
+            recreation.note(part, -1, why.cause());
             part.owner().failed(Failure.permanent(why));
         }
         return why != null;
@@ -131,7 +133,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             ResponseBuffer buffer) {
         Optional<Position> local = mirror.local().position(part.id());
         if (offline(part)) {
-            part.owner().failed(Failure.storage("the destination log is offline; see the server log"));
+            part.owner().failed(Failure.storage(StatusCode.LOG_OFFLINE.of()));
             return;
         }
         if (local.isEmpty()) {
@@ -168,7 +170,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
                             part.sourceEnd(),
                             mirror.compacted(part.id().topic()));
             if (holes instanceof HoleCheck.Verdict.Refuse refused) {
-                bad.onCorruptBatch(from, part, requested, batches, Failure.retryable(refused.text()));
+                bad.onCorruptBatch(from, part, requested, batches, Failure.retryable(refused.cause()));
                 return;
             }
             int taken = ((HoleCheck.Verdict.Take) holes).bytes();
@@ -191,7 +193,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         } else if (verdict instanceof BatchRules.Verdict.Append append) {
             if (append.restartAt() >= 0
                     && replacesDeletedRecord(part, batches.slice(batches.position(), append.bytes()))) {
-                part.owner().failed(Failure.realign(TailCheck.REWRITTEN));
+                part.owner().failed(Failure.realign(StatusCode.TAIL_DIFFERS.of()));
             } else {
                 append(from, part, requested, at, batches, walk, append, buffer);
             }
@@ -285,7 +287,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
                     if (why instanceof TailCheck.NotPassed missing
                             && missing.rewritten()
                             && generation == part.generation()) {
-                        part.owner().failed(Failure.realign(missing.getMessage()));
+                        part.owner().failed(Failure.realign(StatusCode.TAIL_DIFFERS.of()));
                     }
                 });
             }
@@ -299,14 +301,13 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         Throwable why = failure == null ? null : Causes.of(failure);
         if (why instanceof TailCheck.NotPassed missing) {
             if (current && missing.rewritten()) {
-                part.owner().failed(Failure.realign(missing.getMessage()));
+                part.owner().failed(Failure.realign(StatusCode.TAIL_DIFFERS.of()));
             } else if (current) {
                 part.owner().note(missing.getMessage());
                 fetchers.leaderError(part, false);
             }
         } else if (failure != null) {
-            String text = "the append to the destination log at offset " + walk.firstOffset() + " failed: "
-                    + Texts.reason(why);
+            Notice cause = StatusCode.APPEND_FAILED.of(walk.firstOffset(), Texts.reason(why));
             LOG.atError()
                     .addKeyValue("mirror", mirror.name())
                     .addKeyValue("partition", part)
@@ -315,7 +316,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             // If the log went offline, another response may have detached the partition already.
             if (current || offline(part)) {
                 boolean storage = why instanceof StorageFault;
-                part.owner().failed(storage ? Failure.storage(text) : Failure.realign(text));
+                part.owner().failed(storage ? Failure.storage(cause) : Failure.realign(cause));
             }
         } else {
             switch (outcome.result()) {
@@ -376,22 +377,20 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
                 fetchers.leaderError(part, false);
                 part.owner().topicUnknown();
             }
-            case TOPIC_AUTHORIZATION_FAILED ->
-                part.owner()
-                        .failed(Failure.untilResolved("the source denies READ on topic "
-                                + part.id().topic() + "; add that ACL for the mirror's principal"));
-            default -> part.owner().failed(fetchFailure(error));
+            default -> part.owner().failed(fetchFailure(error, part.id().topic()));
         }
     }
 
     /** An outage within the source, such as of its remote store, may outlast any number of attempts. */
-    private static Failure fetchFailure(Errors error) {
-        String text = "the source responded to a fetch with " + error.name();
+    private static Failure fetchFailure(Errors error, String topic) {
+        if (error == Errors.TOPIC_AUTHORIZATION_FAILED) {
+            return Failure.untilResolved(StatusCode.READ_DENIED.of(topic));
+        }
         boolean outage = error == Errors.UNKNOWN_SERVER_ERROR
                 || (error.exception() instanceof RetriableException && error != Errors.CORRUPT_MESSAGE);
         return outage
-                ? Failure.untilResolved(text + "; see the source broker's log. The fetch is retried until it succeeds")
-                : Failure.retryable(text);
+                ? Failure.untilResolved(StatusCode.SOURCE_OUTAGE.of(error.name()))
+                : Failure.retryable(StatusCode.FETCH_FAILED.of(error.name()));
     }
 
     private boolean hinted(PartitionFetch part, PartitionData data) {
@@ -419,13 +418,13 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
     }
 
     @Override
-    public void onTooLarge(PartitionFetch part, String text) {
+    public void onTooLarge(PartitionFetch part, Notice cause) {
         mirror.meters().fetchError("ANSWER_TOO_LARGE");
-        part.owner().failed(Failure.retryable(text));
+        part.owner().failed(Failure.retryable(cause));
     }
 
     @Override
-    public void onUnusable(SourceFetcher from, String text) {
-        from.parts().forEach(part -> part.owner().failed(Failure.retryable(text)));
+    public void onUnusable(SourceFetcher from, Notice cause) {
+        from.parts().forEach(part -> part.owner().failed(Failure.retryable(cause)));
     }
 }

@@ -2,11 +2,13 @@ package io.kagami.mirror.fetch;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.ByteRate;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 
 /** The two throttles that a mirror's fetches obey: its own {@code throttle.rate}, and the broker's for all mirrors. Used on the mirror's loop only. */
 final class FetchThrottle {
-    static final String OWN_THROTTLE = "throttled by throttle.rate or mirror.replication.throttled.rate";
-    static final String SOURCE_QUOTA = "throttled by a source quota";
+    static final Notice OWN_THROTTLE = StatusCode.MIRROR_THROTTLE.of();
+    static final Notice SOURCE_QUOTA = StatusCode.SOURCE_QUOTA.of();
     /** How long fetches pause to leave the source's quota to a batch comparison. */
     static final int YIELD_MS = 100;
     /** Limits any pause, so that a wrong throttle time cannot stall a mirror. */

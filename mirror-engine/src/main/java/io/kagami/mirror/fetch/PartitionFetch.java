@@ -13,6 +13,8 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.FetchStatus;
 import io.kagami.mirror.status.SourceEnd;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -263,8 +265,8 @@ public final class PartitionFetch {
     }
 
     /** Remembers the leader's offsets, and returns how they contradict the previous ones, or null. */
-    String checkMark(SourceMark now) {
-        String contradiction = mark.contradiction(now);
+    Notice checkMark(SourceMark now) {
+        Notice contradiction = mark.contradiction(now);
         mark = now;
         return contradiction;
     }
@@ -344,9 +346,9 @@ public final class PartitionFetch {
     }
 
     /** Warnings for describe. */
-    public List<String> warnings() {
+    public List<Notice> warnings() {
         return Stream.of(
-                        compaction.suspect() ? CompactionWatch.SUSPECT : null,
+                        compaction.suspect() ? StatusCode.COMPACTION_GAP.of() : null,
                         isAssigned() ? fetcher().trouble() : null)
                 .filter(Objects::nonNull)
                 .toList();

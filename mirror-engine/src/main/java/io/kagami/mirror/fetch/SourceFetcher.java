@@ -18,6 +18,8 @@ import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.codec.MalformedFrame;
 import io.kagami.protocol.records.RecordSlices;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
@@ -92,7 +94,7 @@ final class SourceFetcher implements CatchUp.Owner {
     private boolean pumpPosted;
     private final AnswerSize size = new AnswerSize();
     /** The quota or throttle that limits fetching, or null. */
-    private String slowedBy;
+    private Notice slowedBy;
 
     /** Partitions that no response has reported since they were added. */
     private final Set<PartitionFetch> unreported = new LinkedHashSet<>();
@@ -132,10 +134,10 @@ final class SourceFetcher implements CatchUp.Owner {
         void onLost(SourceFetcher from, Throwable why);
 
         /** The response exceeds the size limit even when the partition is requested alone. */
-        void onTooLarge(PartitionFetch part, String text);
+        void onTooLarge(PartitionFetch part, Notice cause);
 
         /** The broker cannot be fetched from, so all its partitions fail. */
-        void onUnusable(SourceFetcher from, String text);
+        void onUnusable(SourceFetcher from, Notice cause);
     }
 
     /** @param throttle common to all connections of the mirror */
@@ -177,12 +179,12 @@ final class SourceFetcher implements CatchUp.Owner {
     }
 
     /** Since when and why the broker does not respond, or null. */
-    String trouble() {
+    Notice trouble() {
         return connector.trouble();
     }
 
     /** The quota or throttle that limits fetching, or null. */
-    String slowedBy() {
+    Notice slowedBy() {
         return slowedBy == null && catchUp != null ? catchUp.slowedBy() : slowedBy;
     }
 
@@ -390,7 +392,7 @@ final class SourceFetcher implements CatchUp.Owner {
             return;
         }
         if (connection == null) {
-            connector.connect(this::onConnected, text -> listener.onUnusable(this, text), why -> lost(null, why));
+            connector.connect(this::onConnected, cause -> listener.onUnusable(this, cause), why -> lost(null, why));
             return;
         }
         if (waitingForBudget) {
@@ -647,10 +649,7 @@ final class SourceFetcher implements CatchUp.Owner {
             return;
         }
         suspects.remove(culprit.sourceKey());
-        listener.onTooLarge(
-                culprit,
-                "the fetch response for this partition alone is too large: " + Texts.reason(why)
-                        + " (mirror.fetch.hard.max.bytes)");
+        listener.onTooLarge(culprit, StatusCode.FETCH_TOO_LARGE.of(Texts.reason(why)));
     }
 
     private void lost(Connection which, Throwable why) {

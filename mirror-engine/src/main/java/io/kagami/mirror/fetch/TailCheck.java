@@ -5,6 +5,7 @@ import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.BatchProbe.Outcome;
 import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -15,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
  * records in a crash and has since written as many. Used on the mirror's loop only.
  */
 final class TailCheck {
-    static final String REWRITTEN = "the last destination records differ from the source's at the same offsets";
 
     private final BatchProbe probe;
     /** The callers that wait for each unfinished proof. A future runs its dependents in no defined order, and appends must keep theirs. */
@@ -98,7 +98,8 @@ final class TailCheck {
                 drop(part, check, "the destination log changed during the check");
             } else if (outcome instanceof Outcome.Compared compared && compared.verdict() == Verdict.OTHER) {
                 part.tail().connection = null;
-                check.completeExceptionally(new NotPassed(true, REWRITTEN));
+                check.completeExceptionally(
+                        new NotPassed(true, StatusCode.TAIL_DIFFERS.of().text()));
             } else {
                 check.complete(null);
             }

@@ -9,6 +9,8 @@ import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Optional;
 
@@ -57,7 +59,7 @@ final class EpochBump {
         }
         int known = source.leader(part.id().topic(), part.id().partition()).epoch();
         int epoch = Math.max(Math.max(known, part.fetch().seenEpoch()), at.get().lastBatchEpoch());
-        String refusal = EpochFence.refusal(epoch);
+        Notice refusal = EpochFence.refusal(epoch);
         if (refusal != null) {
             part.failed(Failure.permanent(refusal));
             return;
@@ -73,15 +75,15 @@ final class EpochBump {
                     if (part.action() != action) {
                         return;
                     }
-                    String text = "bumping the leader epoch failed: " + Texts.reason(failure);
+                    Notice cause = StatusCode.EPOCH_BUMP_FAILED.of(Texts.reason(failure));
                     if (Lifecycle.acceptsEpochJump(part.state())) {
                         // A retry by way of FAILED would align again, and fail on the jump that the command has
                         // accepted.
-                        part.note(text);
+                        part.note(cause.text());
                         mirror.executor().after(RETRY_MS, () -> raise(action, raised));
                     } else {
                         boolean storage = Causes.of(failure) instanceof StorageFault;
-                        part.failed(storage ? Failure.storage(text) : Failure.retryable(text));
+                        part.failed(storage ? Failure.storage(cause) : Failure.retryable(cause));
                     }
                 });
     }

@@ -28,6 +28,8 @@ import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -174,13 +176,13 @@ public final class MirrorLeader implements LeaderCalls {
     }
 
     /** What keeps this node from mirroring. */
-    private List<String> notes() {
-        List<String> notes = new ArrayList<>();
+    private List<Notice> notes() {
+        List<Notice> notes = new ArrayList<>();
         if (!shared.source().isReachable() || shared.source().isWrongCluster()) {
-            notes.add(shared.source().status());
+            notes.add(shared.source().state());
         }
         if (loadFailure != null && !loading.isEmpty()) {
-            notes.add("partition states cannot be loaded: " + loadFailure);
+            notes.add(StatusCode.STATE_NOT_LOADED.of(loadFailure));
         }
         return notes;
     }
@@ -206,7 +208,7 @@ public final class MirrorLeader implements LeaderCalls {
     public void onWrongCluster() {
         for (PartitionLifecycle part : partitions.all()) {
             if (part.phase() != Phase.STOPPED) {
-                part.failed(Failure.permanent(shared.source().wrongClusterText()));
+                part.failed(Failure.permanent(shared.source().wrongCluster()));
             }
         }
     }
@@ -248,7 +250,7 @@ public final class MirrorLeader implements LeaderCalls {
     }
 
     @Override
-    public CompletionStage<Void> fail(String topic, int firstPartition, String reason) {
+    public CompletionStage<Void> fail(String topic, int firstPartition, Notice reason) {
         for (PartitionLifecycle part : partitions.of(topic)) {
             boolean alreadyFailed = part.phase() == Phase.FAILED && part.state().retryAttempt() < 0;
             if (part.id().partition() >= firstPartition && part.phase() != Phase.STOPPED && !alreadyFailed) {

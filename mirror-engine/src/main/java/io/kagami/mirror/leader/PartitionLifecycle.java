@@ -27,6 +27,8 @@ import io.kagami.mirror.status.FetchStatus;
 import io.kagami.mirror.status.LeaderEvents;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StopReport;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -268,7 +270,7 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
         boolean needsSource =
                 effect instanceof Effect.Align || effect instanceof Effect.Converge || effect instanceof Effect.Fetch;
         if (needsSource && shared.source().isWrongCluster()) {
-            failed(Failure.permanent(shared.source().wrongClusterText()));
+            failed(Failure.permanent(shared.source().wrongCluster()));
         } else if (effect instanceof Effect.Align) {
             shared.alignment().align(alignment);
         } else if (effect instanceof Effect.Converge) {
@@ -444,30 +446,25 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
                 log,
                 mirror.local().openTransaction(id),
                 progress,
-                stall,
-                note != null ? note : states.writeError().orElse(null),
+                stall.map(Stall::notice),
+                note != null ? note : states.writeError().map(Notice::text).orElse(null),
                 details(log.isPresent(), stall));
     }
 
-    private List<String> details(boolean online, Optional<Stall> stall) {
-        List<String> details = new ArrayList<>();
-        PartitionState reported = states.reported();
-        if (reported != null && reported.errorMessage() != null) {
-            details.add(
-                    (reported.phase() == Phase.LOG_ALIGNMENT ? "previous failure: " : "") + reported.errorMessage());
-        }
+    private List<Notice> details(boolean online, Optional<Stall> stall) {
+        List<Notice> details = new ArrayList<>();
+
         states.writeError().ifPresent(details::add);
         if (reportedPhase() == Phase.MIRRORING && !online) {
-            details.add("not mirroring: the destination log is offline; see the server log");
+            details.add(StatusCode.NOT_MIRRORING.of());
         }
         if (reportedPhase() == Phase.MIRRORING && mirror.cluster().lacksSpace(id)) {
-            details.add("takes no records, because a disk is full");
+            details.add(StatusCode.NO_SPACE.of());
         }
-        stall.filter(reason -> reason != Stall.FAILED)
-                .ifPresent(reason -> details.add("no progress: " + reason.text()));
+        stall.filter(reason -> reason != Stall.FAILED).ifPresent(reason -> details.add(reason.notice()));
         alignment.retentionGap().ifPresent(details::add);
         if (note != null) {
-            details.add(note);
+            details.add(StatusCode.WAITING.of(note));
         }
         details.addAll(fetch.warnings());
         return details;

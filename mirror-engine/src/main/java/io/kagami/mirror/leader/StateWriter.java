@@ -8,6 +8,8 @@ import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -77,10 +79,9 @@ final class StateWriter {
         return proposing;
     }
 
-    Optional<String> writeError() {
+    Optional<Notice> writeError() {
         return Optional.ofNullable(unstored)
-                .map(failed -> "the partition state " + failed.state().phase()
-                        + " cannot be stored; retrying every second: " + failed.reason());
+                .map(failed -> StatusCode.STATE_NOT_STORED.of(failed.state().phase(), failed.reason()));
     }
 
     /** Decides the event with the state that the partition has after all earlier events. */
@@ -138,8 +139,10 @@ final class StateWriter {
                     .addKeyValue("partition", id.partition())
                     .addKeyValue("phase", stored.phase())
                     .addKeyValue("from", Objects.toString(from, "NONE"));
-            (stored.errorMessage() == null ? line : line.addKeyValue("error", stored.errorMessage()))
-                    .log("Mirror partition changed its state");
+            if (stored.error() != null) {
+                line = line.addKeyValue("code", stored.error().code()).addKeyValue("error", stored.errorMessage());
+            }
+            line.log("Mirror partition changed its state");
         }
         listener.entered(before, effects);
     }

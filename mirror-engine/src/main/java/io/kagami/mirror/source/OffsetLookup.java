@@ -6,6 +6,7 @@ import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.client.UnsupportedApi;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -52,10 +53,10 @@ public final class OffsetLookup {
         }
 
         /** The failure of an alignment that was {@link #refused}. */
-        public Failure refusal() {
+        public Failure refusal(String topic) {
             return error == Errors.TOPIC_AUTHORIZATION_FAILED
-                    ? Failure.untilResolved("alignment: " + text + "; add a READ ACL for the mirror's principal")
-                    : Failure.retryable("alignment: " + text);
+                    ? Failure.untilResolved(StatusCode.READ_DENIED.of(topic))
+                    : Failure.retryable(StatusCode.ALIGNMENT_FAILED.of(text));
         }
 
         /** Whether the error would persist after a metadata refresh or a reconnect. */

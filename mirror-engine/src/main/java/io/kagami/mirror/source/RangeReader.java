@@ -65,7 +65,7 @@ public final class RangeReader {
         Read read = new Read(key, offset, bytes, result);
         int leader = source.leader(key.topic(), key.partition()).node();
         if (source.isWrongCluster()) {
-            fail(read, source.wrongClusterText());
+            fail(read, source.wrongCluster().text());
         } else if (!source.same(key)) {
             fail(read, "the topic was recreated on the source");
         } else if (leader < 0) {

@@ -13,6 +13,8 @@ import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.client.UnusableListing;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -195,10 +197,10 @@ public final class SourceCluster {
         String id = metadata.clusterId();
         if (id != null && id.equals(mirror.cluster().clusterId())) {
             if (!itself) {
-                LOG.atError().addKeyValue("mirror", mirror.name()).log(itselfText());
+                LOG.atError().addKeyValue("mirror", mirror.name()).log(itself().text());
             }
             itself = true;
-            failed.accept(new Refused(Errors.INVALID_REQUEST.code(), itselfText()));
+            failed.accept(new Refused(Errors.INVALID_REQUEST.code(), itself().text()));
             return;
         }
         reachable();
@@ -218,7 +220,7 @@ public final class SourceCluster {
             return;
         }
         if (!trusted(id)) {
-            failed.accept(new IllegalStateException(wrongClusterText()));
+            failed.accept(new IllegalStateException(wrongCluster().text()));
             return;
         }
         reliableEpochs = metadata.reliableEpochs();
@@ -282,8 +284,8 @@ public final class SourceCluster {
         return wrongClusterId != null;
     }
 
-    public String wrongClusterText() {
-        return "the source cluster id is " + wrongClusterId + ", but this mirror is pinned to " + pinned;
+    public Notice wrongCluster() {
+        return StatusCode.WRONG_CLUSTER.of(wrongClusterId, pinned);
     }
 
     /** Another node has pinned the source. */
@@ -382,7 +384,7 @@ public final class SourceCluster {
      * Returns an error if a lower leader epoch has persisted too long to be stale metadata, and accepts that epoch. Call this only for a partition that its
      * leader does not serve.
      */
-    public Optional<String> epochRegression(String topic, int partition) {
+    public Optional<Notice> epochRegression(String topic, int partition) {
         EpochRegression lower = epochRegression.getOrDefault(topic, Map.of()).get(partition);
         if (lower == null || mirror.executor().elapsedMs() - lower.sinceMs() < REGRESSION_MS) {
             return Optional.empty();
@@ -390,9 +392,8 @@ public final class SourceCluster {
         int before = leader(topic, partition).epoch();
         topics.get(topic).leaders().put(partition, lower.reported());
         epochRegression.get(topic).remove(partition);
-        return Optional.of("the source leader epoch decreased from " + before + " to "
-                + lower.reported().epoch() + ", which can happen after a restore from backup; mirroring is halted. Use "
-                + "--recover to compare the logs by their current epochs");
+        return Optional.of(
+                StatusCode.EPOCH_DECREASED.of(before, lower.reported().epoch()));
     }
 
     /** Applies the current leader from a fetch response. Returns false if it is not newer or cannot be used. */
@@ -460,43 +461,40 @@ public final class SourceCluster {
         unreachableWhy = Texts.reason(why);
     }
 
-    private String itselfText() {
-        return "the source is the destination cluster itself (ID "
-                + mirror.cluster().clusterId()
-                + "), and a cluster cannot mirror itself; delete the mirror and create it with the address of the source";
+    private Notice itself() {
+        return StatusCode.SOURCE_IS_DESTINATION.of(mirror.cluster().clusterId());
     }
 
     public boolean isReachable() {
         return unreachableSinceMs < 0 && !itself;
     }
 
-    /** The connection status for describe. */
-    public String status() {
+    /** The state of the connection. */
+    public Notice state() {
         if (wrongClusterId != null) {
-            return wrongClusterText();
+            return wrongCluster();
         }
         if (itself) {
-            return itselfText();
+            return itself();
         }
         if (unreachableSinceMs >= 0) {
-            return "no connection to the source since " + Instant.ofEpochMilli(unreachableSinceMs) + ": "
-                    + unreachableWhy;
+            return StatusCode.SOURCE_UNREACHABLE.of(Instant.ofEpochMilli(unreachableSinceMs), unreachableWhy);
         }
-        if (respondedAtMs < 0) {
-            return "connecting";
-        }
-        List<String> notes = new ArrayList<>(List.of("connected"));
+        return (respondedAtMs < 0 ? StatusCode.CONNECTING : StatusCode.CONNECTED).of();
+    }
+
+    /** What limits mirroring although the source is connected. */
+    public List<Notice> notes() {
+        List<Notice> notes = new ArrayList<>();
         if (redirects) {
-            notes.add("the source names a preferred read replica, so Fetch version " + LEADER_ONLY_FETCH
-                    + " is used to read from its leaders");
+            notes.add(StatusCode.LEADER_ONLY_FETCH.of(LEADER_ONLY_FETCH));
         }
         notes.addAll(faults.brokerNotes(
                 nodes().stream().map(Node::id).collect(Collectors.toSet()),
                 mirror.executor().elapsedMs()));
-        faults.aclNotes(mirror::covers)
-                .forEach(note -> notes.add(
-                        note + " at " + String.join(",", mirror.config().bootstrapServers())));
-        return String.join("; ", notes);
+        String servers = String.join(",", mirror.config().bootstrapServers());
+        faults.aclNotes(mirror::covers).forEach(note -> notes.add(note.with("source", servers)));
+        return state().is(StatusCode.CONNECTED) ? notes : List.of();
     }
 
     public void close() {

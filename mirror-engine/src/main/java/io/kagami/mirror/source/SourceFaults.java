@@ -2,6 +2,8 @@ package io.kagami.mirror.source;
 
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
@@ -49,9 +51,9 @@ public final class SourceFaults {
         return deniedGroups;
     }
 
-    public static String groupAclNote(Collection<String> groups) {
-        return "missing ACL: allow the mirror's principal DESCRIBE on group "
-                + Texts.some(groups.stream().map(Printable::of).toList());
+    public static Notice missingAcl(AclOperation operation, String resourceType, Collection<String> names) {
+        List<String> sorted = names.stream().sorted().map(Printable::of).toList();
+        return StatusCode.MISSING_ACL.of(operation, resourceType, Texts.some(sorted));
     }
 
     void connectFailed(int broker, String reason, long nowMs) {
@@ -67,28 +69,27 @@ public final class SourceFaults {
     }
 
     /** @param current ids of the brokers that the source lists */
-    List<String> brokerNotes(Set<Integer> current, long nowMs) {
+    List<Notice> brokerNotes(Set<Integer> current, long nowMs) {
         brokers.entrySet()
                 .removeIf(fault -> !current.contains(fault.getKey())
                         || nowMs - fault.getValue().atMs() > BROKER_FAULT_MS);
         return brokers.values().stream()
                 .limit(BROKERS_NAMED_MAX)
-                .map(BrokerFault::reason)
+                .map(fault -> StatusCode.BROKER_UNREACHABLE.of(fault.reason()))
                 .toList();
     }
 
     /** @param needed whether the mirror still needs a topic */
-    List<String> aclNotes(Predicate<String> needed) {
-        List<String> notes = new ArrayList<>();
+    List<Notice> aclNotes(Predicate<String> needed) {
+        List<Notice> notes = new ArrayList<>();
         denied.forEach((operation, topics) -> {
             topics.removeIf(needed.negate());
             if (!topics.isEmpty()) {
-                notes.add("missing ACL: allow the mirror's principal " + operation + " on topic "
-                        + Texts.some(topics.stream().sorted().map(Printable::of).toList()));
+                notes.add(missingAcl(operation, "topic", topics));
             }
         });
         if (!deniedGroups.isEmpty()) {
-            notes.add(groupAclNote(deniedGroups));
+            notes.add(missingAcl(AclOperation.DESCRIBE, "group", deniedGroups));
         }
         return notes;
     }

@@ -161,7 +161,7 @@ public final class SourceMirrors {
                     + Errors.forCode(body.errorCode()).name() + ": " + body.errorMessage());
         }
         if (!source.trusted(body.clusterId())) {
-            return Response.failed(source.wrongClusterText());
+            return Response.failed(source.wrongCluster().text());
         }
         Map<String, View> topics = new HashMap<>();
         for (MirrorDescription onSource : body.mirrors()) {

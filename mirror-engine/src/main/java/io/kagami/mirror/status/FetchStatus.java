@@ -1,5 +1,7 @@
 package io.kagami.mirror.status;
 
+import io.kagami.protocol.status.Notice;
+
 /**
  * How far a partition has followed its source. An unknown number is -1; times are wall-clock times.
  *
@@ -19,4 +21,4 @@ public record FetchStatus(
         long mirroredBytes,
         boolean responded,
         long servedAtMs,
-        String slowedBy) {}
+        Notice slowedBy) {}

@@ -5,6 +5,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.status.Notice;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,7 +33,7 @@ public interface LeaderCalls {
     CompletionStage<Void> sourceRefreshed();
 
     /** Fails the topic's partitions from {@code firstPartition} upwards permanently, except stopped ones. */
-    CompletionStage<Void> fail(String topic, int firstPartition, String reason);
+    CompletionStage<Void> fail(String topic, int firstPartition, Notice reason);
 
     /** The source's topic has a new id: records in the loss ledger where each copy ends. */
     CompletionStage<Void> recordRecreation(String topic, Uuid newId);

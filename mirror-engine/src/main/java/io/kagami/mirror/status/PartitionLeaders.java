@@ -10,6 +10,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -147,13 +148,13 @@ public final class PartitionLeaders {
 
     private StatusSnapshot merge(List<Response<StatusSnapshot>> responses) {
         Map<String, List<PartitionStatus>> byTopic = new HashMap<>();
-        List<String> notes = new ArrayList<>();
+        List<Notice> notes = new ArrayList<>();
         for (Response<StatusSnapshot> response : responses) {
             Map<MirrorPartition, PartitionStatus> reported = new HashMap<>();
             if (response.failure() == null) {
                 response.value().all().forEach(status -> reported.put(status.id(), status));
                 if (response.node() != mirror.leadership().self()) {
-                    response.value().notes().forEach(note -> notes.add("node " + response.node() + ": " + note));
+                    response.value().notes().forEach(note -> notes.add(note.with(Notice.NODE, response.node())));
                 }
             }
             String reason = response.failure() != null

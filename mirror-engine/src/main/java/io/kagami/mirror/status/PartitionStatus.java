@@ -3,10 +3,11 @@ package io.kagami.mirror.status;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.Stall;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Optional;
 
@@ -20,7 +21,7 @@ import java.util.Optional;
  * @param log empty while the destination log is offline
  * @param openTransaction first offset of the oldest open transaction, or -1
  * @param note what the partition is waiting for, or null
- * @param details everything that describe shows for the partition, including its error and note
+ * @param details what describe shows for the partition beside its error, including its stall and note
  */
 public record PartitionStatus(
         MirrorPartition id,
@@ -32,9 +33,9 @@ public record PartitionStatus(
         Optional<Position> log,
         long openTransaction,
         FetchStatus fetch,
-        Optional<Stall> stall,
+        Optional<Notice> stall,
         String note,
-        List<String> details) {
+        List<Notice> details) {
     public PartitionStatus {
         details = List.copyOf(details);
     }
@@ -54,7 +55,7 @@ public record PartitionStatus(
                 fetch,
                 Optional.empty(),
                 reason,
-                List.of(reason));
+                List.of(StatusCode.STATE_UNKNOWN.of(reason)));
     }
 
     PartitionStatus earlierBy(long ms) {
@@ -90,6 +91,20 @@ public record PartitionStatus(
 
     public boolean isUnknown() {
         return action < 0;
+    }
+
+    /** Null if there is none. */
+    public Notice error() {
+        return reportedState == null ? null : reportedState.error();
+    }
+
+    /** The sentences for the error and the details, or null. */
+    public String text() {
+        if (error() == null) {
+            return details.isEmpty() ? null : Notice.join(details);
+        }
+        String prefix = reportedPhase() == Phase.LOG_ALIGNMENT ? "previous failure: " : "";
+        return prefix + error().text() + (details.isEmpty() ? "" : "; " + Notice.join(details));
     }
 
     /** The state as operators see it. */

@@ -1,6 +1,7 @@
 package io.kagami.mirror.status;
 
 import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.protocol.status.Notice;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +15,7 @@ import java.util.stream.Stream;
  *
  * @param notes what other nodes report about their own connection to the source
  */
-public record StatusSnapshot(Map<String, List<PartitionStatus>> byTopic, List<String> notes) {
+public record StatusSnapshot(Map<String, List<PartitionStatus>> byTopic, List<Notice> notes) {
     public StatusSnapshot(Map<String, List<PartitionStatus>> byTopic) {
         this(byTopic, List.of());
     }

@@ -6,6 +6,8 @@ import io.kagami.mirror.core.acl.AccessComparison.Resource;
 import io.kagami.mirror.core.acl.SourceAcls;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -18,85 +20,51 @@ import java.util.stream.Stream;
  * @param differences the sync has not achieved what the source does
  * @param warnings the destination allows more, which an operator may have intended, or which the source may allow too
  */
-public record AccessReport(List<String> differences, List<String> warnings) {
+public record AccessReport(List<Notice> differences, List<Notice> warnings) {
     static final AccessReport NONE = new AccessReport(List.of(), List.of());
-
-    private static final String NO_AUTHORIZER =
-            ", but the destination has no authorizer, so every client has full access to it; set authorizer.class.name";
 
     /** The source refuses to list its ACLs, or has some. */
     static AccessReport withoutAuthorizer(boolean listed) {
-        return new AccessReport(
-                List.of((listed ? "the source has ACLs" : "the source enforces ACLs") + NO_AUTHORIZER), List.of());
+        String evidence = listed ? "the source has ACLs" : "the source enforces ACLs";
+        return new AccessReport(List.of(StatusCode.ACLS_NOT_ENFORCED.of(evidence)), List.of());
     }
 
     static AccessReport withoutAuthorizer(SourceAcls source) {
         return source.acls().isEmpty()
-                ? new AccessReport(List.of(), List.of("the source has an authorizer" + NO_AUTHORIZER))
+                ? new AccessReport(List.of(), List.of(StatusCode.ACLS_NOT_ENFORCED.of("the source has an authorizer")))
                 : withoutAuthorizer(true);
     }
 
     public static AccessReport of(SourceAcls source, List<Acl> stale, AccessComparison found) {
-        List<String> differences = new ArrayList<>();
+        List<Notice> differences = new ArrayList<>();
         if (source.unknown() > 0) {
-            differences.add("ACLs skipped for an unknown resource type, pattern type, operation or permission: "
-                    + source.unknown());
+            differences.add(StatusCode.UNKNOWN_ACLS.of(source.unknown()));
         }
-        add(
-                differences,
-                "the source denies what the destination allows, because these DENYs are not synced; select them with acls.include and acls.exclude: ",
-                found.missingDenies(),
-                Acl::toString);
-        add(
-                differences,
-                "everyone may use these resources, because none of their ACLs is synced and allow.everyone.if.no.acl.found is true: ",
-                found.unprotected(),
-                Resource::toString);
-        add(
-                differences,
-                "the source denies principals that are in the destination's super.users: ",
-                found.deniedSuperUsers(),
-                Acl::toString);
-        add(
-                differences,
-                "ACLs deleted on the source are kept, because of the ACL filters, or a topic that is writable or no longer on the source: ",
-                Stream.concat(found.revokedAllows().stream(), stale.stream())
-                        .distinct()
-                        .toList(),
-                Acl::toString);
+        add(differences, StatusCode.MISSING_DENIES, found.missingDenies(), Acl::toString);
+        add(differences, StatusCode.UNPROTECTED_RESOURCES, found.unprotected(), Resource::toString);
+        add(differences, StatusCode.DENIED_SUPER_USERS, found.deniedSuperUsers(), Acl::toString);
+        List<Acl> kept = Stream.concat(found.revokedAllows().stream(), stale.stream())
+                .distinct()
+                .toList();
+        add(differences, StatusCode.STALE_ACLS, kept, Acl::toString);
 
-        List<String> warnings = new ArrayList<>();
+        List<Notice> warnings = new ArrayList<>();
+        add(warnings, StatusCode.EXTRA_ALLOWS, found.extraAllows(), Acl::toString);
         add(
                 warnings,
-                "only the destination has these ALLOWs, and they grant more than the source's ACLs: ",
-                found.extraAllows(),
-                Acl::toString);
-        add(
-                warnings,
-                "synced ALLOWs also open topics that are not from this source; leave them out with acls.exclude: ",
+                StatusCode.WIDE_ALLOWS,
                 found.otherTopics().entrySet(),
                 each -> each.getKey() + " (opens " + each.getValue() + ")");
-        add(
-                warnings,
-                "these ALLOWs are skipped, because the source does not match CIDR ranges: ",
-                source.ignored(),
-                Acl::toString);
-        add(
-                warnings,
-                "resources without ACLs are open to everyone; check that the source also sets allow.everyone.if.no.acl.found: ",
-                found.withoutAcls(),
-                Resource::toString);
-        add(
-                warnings,
-                "no ACL restricts the destination's super.users; check that they are also the source's: ",
-                found.superUsers(),
-                Printable::of);
+        add(warnings, StatusCode.CIDR_ALLOWS, source.ignored(), Acl::toString);
+        add(warnings, StatusCode.OPEN_RESOURCES, found.withoutAcls(), Resource::toString);
+        add(warnings, StatusCode.SUPER_USERS, found.superUsers(), Printable::of);
         return new AccessReport(differences, warnings);
     }
 
-    private static <T> void add(List<String> texts, String heading, Collection<T> items, Function<T, String> name) {
+    /** Adds a notice that lists the items, unless there are none. */
+    static <T> void add(List<Notice> notices, StatusCode code, Collection<T> items, Function<T, String> name) {
         if (!items.isEmpty()) {
-            texts.add(heading + Texts.named(items, name));
+            notices.add(code.of(Texts.named(items, name)));
         }
     }
 }

@@ -12,6 +12,8 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
@@ -49,19 +51,14 @@ public record AclPreview(MirrorContext mirror, SourceCluster source, Collection<
         if (!mirror.cluster().acls().hasAuthorizer()) {
             return warnings(denied ? AccessReport.withoutAuthorizer(false) : AccessReport.NONE);
         }
-        return List.of(new MirrorFinding(
-                denied ? Severity.WARNING : Severity.UNKNOWN,
-                "MISSING_ACL",
-                null,
-                denied
-                        ? "ACLs would not be synced, and only super users could use the topics; allow the mirror's principal"
-                                + " DESCRIBE on the source cluster, or set acls.exclude=*"
-                        : "the source's ACLs cannot be listed: " + Texts.reason(failure)));
+        Notice notice =
+                denied ? StatusCode.ACLS_WOULD_NOT_SYNC.of() : StatusCode.ACLS_NOT_LISTED.of(Texts.reason(failure));
+        return List.of(new MirrorFinding(denied ? Severity.WARNING : Severity.UNKNOWN, "MISSING_ACL", null, notice));
     }
 
     private static List<MirrorFinding> warnings(AccessReport report) {
         return Stream.concat(report.differences().stream(), report.warnings().stream())
-                .map(text -> new MirrorFinding(Severity.WARNING, "ACLS", null, text))
+                .map(notice -> new MirrorFinding(Severity.WARNING, "ACLS", null, notice))
                 .toList();
     }
 }

@@ -19,6 +19,9 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclOwners;
 import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.SyncNotes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -116,8 +119,8 @@ final class AclSync implements AclGate {
                 .toList();
     }
 
-    private static SyncTimer.Outcome notApplicable(String reason) {
-        return new SyncTimer.Outcome(SyncTimer.NOT_APPLICABLE, null, List.of(reason));
+    private static SyncTimer.Outcome notApplicable(StatusCode reason) {
+        return new SyncTimer.Outcome(SyncTimer.NOT_APPLICABLE, null, List.of(reason.of()));
     }
 
     private void round(SyncTimer.Done finished) {
@@ -148,9 +151,9 @@ final class AclSync implements AclGate {
     /** Whoever turns the sync off takes over the ACLs, so the locks end. A failover leaves them. */
     private void inactive(SyncTimer.Done done) {
         if (isEnabled() || closed) {
-            done.with(notApplicable("no topic is being mirrored"));
+            done.with(notApplicable(StatusCode.NO_ACTIVE_TOPIC));
         } else {
-            unlock(mirror.topicNames(), notApplicable("acls.include and acls.exclude select no ACL"), done);
+            unlock(mirror.topicNames(), notApplicable(StatusCode.ACL_SYNC_OFF), done);
         }
     }
 
@@ -174,7 +177,7 @@ final class AclSync implements AclGate {
         if (denied) {
             access = AccessReport.withoutAuthorizer(false);
         }
-        return notApplicable("the destination has no authorizer");
+        return notApplicable(StatusCode.NO_AUTHORIZER);
     }
 
     private void apply(Optional<SourceAcls> listing, Predicate<Acl> older, List<String> topics, SyncTimer.Done done) {
@@ -184,10 +187,10 @@ final class AclSync implements AclGate {
             sourceAcls = null;
             sourceAllowsAll = local.hasAuthorizer();
             access = AccessReport.NONE;
-            unlock(topics, notApplicable("the source has no authorizer"), done);
+            unlock(topics, notApplicable(StatusCode.NO_SOURCE_AUTHORIZER), done);
         } else if (!local.hasAuthorizer()) {
             access = AccessReport.withoutAuthorizer(listing.get());
-            done.with(notApplicable("the destination has no authorizer"));
+            done.with(notApplicable(StatusCode.NO_AUTHORIZER));
         } else {
             follow(listing.get(), older, scope(mirror, listing.get().clusterId(), topics), done);
         }
@@ -225,9 +228,8 @@ final class AclSync implements AclGate {
         sourceAllowsAll = false;
         stale = plan.stale();
         access = compare(destination, scope);
-        done.with(SyncTimer.Outcome.of(
-                null,
-                List.of("synced ACLs: " + destination.ownedBy(mirror.name()).size())));
+        int synced = destination.ownedBy(mirror.name()).size();
+        done.with(SyncTimer.Outcome.of(null, List.of(StatusCode.ACLS_SYNCED.of(synced))));
     }
 
     private void store(List<AclPlan.Change> changes, Runnable stored, SyncTimer.Done failed) {
@@ -253,18 +255,18 @@ final class AclSync implements AclGate {
                     done.with(outcome);
                 },
                 failure -> {
-                    List<String> notes = new ArrayList<>(outcome.notes());
-                    notes.add("the source's SCRAM users cannot be listed: " + Texts.reason(failure));
+                    List<Notice> notes = new ArrayList<>(outcome.notes());
+                    notes.add(StatusCode.CREDENTIALS_UNKNOWN.of(Texts.reason(failure)));
                     done.with(new SyncTimer.Outcome(outcome.state(), outcome.error(), notes));
                 });
     }
 
     /** Why the last round failed. */
     Optional<String> problem() {
-        return Optional.ofNullable(timer.report().errorMessage());
+        return Optional.ofNullable(timer.last().error());
     }
 
-    List<String> differences() {
+    List<Notice> differences() {
         return Stream.of(lockDifferences(), lastReport().differences(), credentialDifferences())
                 .flatMap(List::stream)
                 .toList();
@@ -274,18 +276,13 @@ final class AclSync implements AclGate {
         return isEnabled() ? access : AccessReport.NONE;
     }
 
-    private List<String> lockDifferences() {
-        return locked.isEmpty()
-                ? List.of()
-                : List.of(
-                        "only super users can use these topics, because their ACLs were never synced; repair the sync,"
-                                + " or delete each topic's DENY for User:* with kagami acls: "
-                                + Texts.named(locked, name -> name));
+    private List<Notice> lockDifferences() {
+        return locked.isEmpty() ? List.of() : List.of(StatusCode.TOPICS_LOCKED.of(Texts.named(locked, name -> name)));
     }
 
     /** Compares the current ACLs for these topics with the last listing. Topics that have failed over no longer follow the source. */
     AccessReport verify(Collection<String> selected) {
-        List<String> differences = new ArrayList<>(lockDifferences());
+        List<Notice> differences = new ArrayList<>(lockDifferences());
         AccessReport report = lastReport();
         Set<String> topics = new HashSet<>(covered(Set.of()));
         topics.retainAll(new HashSet<>(selected));
@@ -301,49 +298,34 @@ final class AclSync implements AclGate {
                     .filter(acl -> acl.type() != AclResource.CLUSTER && scope.touches(acl))
                     .sorted()
                     .toList();
-            if (!denies.isEmpty()) {
-                differences.add("only the destination has " + Texts.named(denies, Acl::toString));
-            }
+            AccessReport.add(differences, StatusCode.EXTRA_DENIES, denies, Acl::toString);
         }
         differences.addAll(report.differences());
         return new AccessReport(differences, report.warnings());
     }
 
     /** Credentials are compared at each call, so a user that was just created is no longer named. */
-    List<String> credentialDifferences() {
+    List<Notice> credentialDifferences() {
         if (!isEnabled()) {
             return List.of();
         }
-        List<String> differences = new ArrayList<>();
+
         List<String> missing = sourceCredentials.stream()
                 .filter(each -> !local.hasCredential(each.user(), each.mechanism()))
                 .map(each -> "User:" + Printable.of(each.user()) + " (" + each.mechanism() + ")")
                 .sorted()
                 .toList();
-        if (!missing.isEmpty()) {
-            differences.add(
-                    "SCRAM credentials exist on the source only and cannot be mirrored; create them with kafka-configs: "
-                            + Texts.named(missing, name -> name));
-        }
-        return differences;
+        return missing.isEmpty()
+                ? List.of()
+                : List.of(StatusCode.MISSING_CREDENTIALS.of(Texts.named(missing, name -> name)));
     }
 
     MirrorSync report() {
         if (problem().isPresent()) {
             locked = lockedTopics();
         }
-        MirrorSync round = timer.report();
-        return new MirrorSync(
-                round.name(),
-                round.state(),
-                round.errorMessage(),
-                round.lastSuccessAgoMs(),
-                Stream.of(
-                                round.notes().stream(),
-                                differences().stream().map(text -> "differs: " + text),
-                                lastReport().warnings().stream().map(text -> MirrorSync.WARNING + text))
-                        .flatMap(notes -> notes)
-                        .toList());
+        return timer.report(
+                new SyncNotes(timer.last().notes(), differences(), lastReport().warnings()));
     }
 
     void close() {

@@ -13,9 +13,12 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.source.SourceConfigs.Problem;
 import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.status.Findings;
 import io.kagami.mirror.sync.SyncTimer.Done;
 import io.kagami.mirror.sync.SyncTimer.Outcome;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -23,12 +26,12 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,9 +43,8 @@ public final class ConfigSync {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigSync.class);
     private static final int NOTES_MAX = 50;
     private static final int PROBLEMS_MAX = 5;
-    private static final String DIFFERS = "differs: ";
+
     static final String HELD = "CONFIG_HELD";
-    static final String ACL_REMEDY = "add an ACL that allows the mirror's principal DESCRIBE_CONFIGS on the topic";
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -104,32 +106,30 @@ public final class ConfigSync {
     }
 
     /** The configs of the topic that are not known to equal the source's. Also valid after the topic has stopped. */
-    public List<String> differences(String topic) {
+    public List<Notice> differences(String topic) {
         DestinationConfigs destination = destination(topic);
-        List<String> sentences = new ArrayList<>();
+        List<Notice> differences = new ArrayList<>();
         boolean active = isActive(topic);
         if (configs.isDenied(topic)) {
-            sentences.add("the source's topic configs cannot be read (TOPIC_AUTHORIZATION_FAILED)"
-                    + (active ? "; " + ACL_REMEDY : ""));
+            differences.add((active ? StatusCode.CONFIGS_DENIED : StatusCode.CONFIGS_WERE_DENIED).of());
         } else if (configs.last(topic).isEmpty()) {
-            sentences.add("the source's topic configs were not read since the broker started");
+            differences.add(StatusCode.CONFIGS_NOT_READ.of());
         }
         List<String> placeholders = RetentionRules.placeholderKeys(destination).stream()
                 .map(key -> key + "=" + destination.value(key))
                 .toList();
         if (!placeholders.isEmpty()) {
-            sentences.add("the destination has the placeholders " + String.join(", ", placeholders)
-                    + (active ? "" : "; set the intended values with kafka-configs"));
+            StatusCode code = active ? StatusCode.PLACEHOLDERS : StatusCode.PLACEHOLDERS_REMAIN;
+            differences.add(code.of(String.join(", ", placeholders)));
         }
-        String held = active
-                ? "held until kagami mirrors --recover --mirror " + mirror.name() + " --topics " + topic
-                        + " --accept-config"
-                : "held and not applied";
-        configs.last(topic).ifPresent(last -> sentences.addAll(destination.differences(last, acceptsAll(), held)));
+        Function<String, Notice> held = change -> active
+                ? StatusCode.CONFIG_HELD.of(mirror.name(), topic, change)
+                : StatusCode.CONFIG_NOT_APPLIED.of(change);
+        configs.last(topic).ifPresent(last -> differences.addAll(destination.differences(last, acceptsAll(), held)));
         if (isStartHeld(topic)) {
-            sentences.add(held + ": the deletion of records that the source removed after a retention change");
+            differences.add(held.apply("the deletion of records that the source removed after a retention change"));
         }
-        return sentences.stream().map(Printable::text).toList();
+        return differences.stream().map(notice -> notice.map(Printable::text)).toList();
     }
 
     /** Whether the source's configs of the topic have been read, and still may be. */
@@ -137,24 +137,15 @@ public final class ConfigSync {
         return configs.last(topic).isPresent() && !configs.isDenied(topic);
     }
 
-    /** Topics with the same difference share a sentence. */
-    List<String> differences(Collection<String> topics, int limit) {
-        Map<String, List<String>> topicsByText = new LinkedHashMap<>();
-        for (String topic : topics) {
-            differences(topic).forEach(text -> topicsByText
-                    .computeIfAbsent(text, key -> new ArrayList<>())
-                    .add(topic));
-        }
-        List<String> sentences = new ArrayList<>();
-        topicsByText.forEach((text, names) -> {
-            if (sentences.size() < limit) {
-                sentences.add((names.size() == 1 ? "topic " : "topics ") + Texts.some(names) + ": " + text);
-            }
-        });
-        if (topicsByText.size() > limit) {
-            sentences.add((topicsByText.size() - limit) + " more configs; --stop --dry-run lists them by topic");
-        }
-        return sentences;
+    /** Topics with the same difference share a notice. */
+    List<Notice> differences(Collection<String> topics, int limit) {
+        Findings shared = new Findings();
+        topics.forEach(topic -> differences(topic).forEach(notice -> shared.add(notice, topic)));
+        List<Notice> all = shared.notices("topics");
+        return all.size() <= limit
+                ? all
+                : Stream.concat(all.stream().limit(limit), Stream.of(StatusCode.MORE_CONFIGS.of(all.size() - limit)))
+                        .toList();
     }
 
     /** How many changes of the topic wait for the operator. A held log start counts if no config is held. */
@@ -371,9 +362,7 @@ public final class ConfigSync {
                 }
             }
             heldFirst.addAll(others);
-            List<String> notes = differences(heldFirst, NOTES_MAX).stream()
-                    .map(DIFFERS::concat)
-                    .toList();
+            List<Notice> notes = differences(heldFirst, NOTES_MAX);
             mirror.meters().configsHeld(held);
             problems = List.copyOf(troubles);
             String error = troubles.isEmpty()

@@ -14,6 +14,8 @@ import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -169,8 +171,8 @@ public final class GroupComparison {
                 .orElse(offset);
     }
 
-    /** One sentence for each wanted kind of difference that the last comparison of these topics found. */
-    List<String> differences(Collection<String> topics, Predicate<Row> wanted) {
+    /** One notice for each wanted kind of difference that the last comparison of these topics found. */
+    List<Notice> differences(Collection<String> topics, Predicate<Row> wanted) {
         Map<GroupDifference, Map<String, List<Row>>> kinds = new EnumMap<>(GroupDifference.class);
         topics.stream()
                 .flatMap(topic -> differing.getOrDefault(topic, List.of()).stream())
@@ -178,15 +180,13 @@ public final class GroupComparison {
                 .forEach(row -> kinds.computeIfAbsent(row.difference(), kind -> new TreeMap<>())
                         .computeIfAbsent(row.group(), group -> new ArrayList<>())
                         .add(row));
-        List<String> sentences = new ArrayList<>();
-        kinds.forEach((kind, groups) ->
-                sentences.add(kind.text() + ": " + Texts.named(groups.values(), GroupComparison::text)));
+        List<Notice> notices = new ArrayList<>();
+        kinds.forEach((kind, groups) -> notices.add(kind.notice(Texts.named(groups.values(), GroupComparison::text))));
         topics.stream()
                 .filter(failures::containsKey)
                 .findFirst()
-                .ifPresent(topic ->
-                        sentences.add("the destination's committed offsets are not known: " + failures.get(topic)));
-        return sentences;
+                .ifPresent(topic -> notices.add(StatusCode.OFFSETS_UNKNOWN.of(failures.get(topic))));
+        return notices;
     }
 
     private static String text(List<Row> ofGroup) {

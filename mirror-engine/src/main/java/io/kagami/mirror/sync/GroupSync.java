@@ -27,6 +27,8 @@ import io.kagami.mirror.sync.SyncTimer.Done;
 import io.kagami.mirror.sync.SyncTimer.Outcome;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -77,27 +79,25 @@ final class GroupSync {
     }
 
     /** Selected groups whose offsets cannot be read. They may consume any topic. */
-    List<String> unsynced() {
-        List<String> notes = new ArrayList<>();
+    List<Notice> unsynced() {
+        List<Notice> notes = new ArrayList<>();
         if (!shareGroups.isEmpty()) {
-            notes.add("share groups are not synced: " + Texts.named(shareGroups, Printable::of));
+            notes.add(StatusCode.SHARE_GROUPS.of(Texts.named(shareGroups, Printable::of)));
         }
         Set<String> denied = source.faults().deniedGroups();
         if (!denied.isEmpty()) {
-            notes.add("groups not synced because of a missing ACL: " + Texts.named(denied, Printable::of));
+            notes.add(StatusCode.GROUPS_DENIED.of(Texts.named(denied, Printable::of)));
         }
         return notes;
     }
 
     /** Why the topic's offsets may differ from the source's in ways that no comparison shows. */
-    List<String> differences(String topic) {
-        List<String> notes = new ArrayList<>(unsynced());
+    List<Notice> differences(String topic) {
+        List<Notice> notes = new ArrayList<>(unsynced());
         if (!succeeded.getOrDefault(topic, false)
                 && !mirror.config().syncs().groups().isEmpty()) {
-            notes.add("group offsets may be out of date: "
-                    + (succeeded.containsKey(topic)
-                            ? "their last sync failed"
-                            : "they were not synced since the topic or the broker was started"));
+            notes.add(
+                    (succeeded.containsKey(topic) ? StatusCode.OFFSETS_OUTDATED : StatusCode.OFFSETS_NOT_SYNCED).of());
         }
         return notes;
     }
@@ -201,7 +201,8 @@ final class GroupSync {
         @Override
         public void onDenied(String group) {
             denied.add(group);
-            String text = SourceFaults.groupAclNote(List.of(group)) + ", or add the group to groups.exclude";
+            Notice missing = SourceFaults.missingAcl(AclOperation.DESCRIBE, "group", List.of(group));
+            String text = missing.text() + ", or add the group to groups.exclude";
             if (known.containsKey(group)) {
                 known.get(group).forEach(at -> problems.failed(at.topic(), text));
             } else {
@@ -424,10 +425,7 @@ final class GroupSync {
             topics.keySet().forEach(topic -> succeeded.put(topic, !problems.hasFailed(topic)));
             lastProblems = problems;
             mirror.meters().groups(groupCount, skipped.size());
-            done.with(Outcome.of(
-                    problems.error(),
-                    List.of(groupCount + " source groups have offsets for these topics; " + offsetCount
-                            + " offsets were committed in the last sync")));
+            done.with(Outcome.of(problems.error(), List.of(StatusCode.GROUPS_SYNCED.of(groupCount, offsetCount))));
         }
     }
 }

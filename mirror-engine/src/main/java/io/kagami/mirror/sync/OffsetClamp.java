@@ -13,6 +13,8 @@ import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -126,9 +128,9 @@ final class OffsetClamp {
         }
     }
 
-    List<String> differences(String topic) {
+    List<Notice> differences(String topic) {
         return failures.containsKey(topic)
-                ? List.of("group offsets may be out of range: " + failures.get(topic))
+                ? List.of(StatusCode.OFFSETS_NOT_CLAMPED.of(failures.get(topic)))
                 : List.of();
     }
 

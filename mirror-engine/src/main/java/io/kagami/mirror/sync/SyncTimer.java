@@ -3,6 +3,8 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.SyncNotes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -52,8 +54,8 @@ final class SyncTimer {
      *
      * @param error null on success
      */
-    record Outcome(String state, String error, List<String> notes) {
-        static Outcome of(String error, List<String> notes) {
+    record Outcome(String state, String error, List<Notice> notes) {
+        static Outcome of(String error, List<Notice> notes) {
             return new Outcome(error == null ? "OK" : "FAILED", error, notes);
         }
     }
@@ -158,13 +160,13 @@ final class SyncTimer {
         }
     }
 
-    MirrorSync report() {
-        return new MirrorSync(
-                name,
-                last.state(),
-                last.error(),
-                successMs < 0 ? -1 : Math.max(0, mirror.executor().elapsedMs() - successMs),
-                last.notes());
+    Outcome last() {
+        return last;
+    }
+
+    MirrorSync report(SyncNotes notes) {
+        long agoMs = successMs < 0 ? -1 : Math.max(0, mirror.executor().elapsedMs() - successMs);
+        return new MirrorSync(name, last.state(), last.error(), agoMs, notes.texts(), notes);
     }
 
     void close() {

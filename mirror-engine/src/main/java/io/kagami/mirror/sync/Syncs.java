@@ -5,7 +5,6 @@ import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.MirrorKey;
 import io.kagami.mirror.MirrorMeters;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.DestinationConfigs;
 import io.kagami.mirror.core.GroupDifference;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
@@ -14,6 +13,9 @@ import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.SyncNotes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -104,10 +106,6 @@ public final class Syncs {
         return own > 0 ? own : mirror.options().refreshIntervalMs();
     }
 
-    public ConfigSync configSync() {
-        return configSync;
-    }
-
     public AclGate aclGate() {
         return acls;
     }
@@ -163,52 +161,37 @@ public final class Syncs {
      * mirror's configuration asks for, or that only lag causes, is a warning.
      */
     public void compare(List<String> topics, Consumer<List<MirrorFinding>> done) {
-        acls.timer()
-                .now(() -> configs.now(() -> groups.now(() -> {
-                    List<MirrorFinding> findings = new ArrayList<>();
-                    List<String> configTexts = configSync.differences(
-                            topics.stream().filter(configSync::isKnown).toList(), Integer.MAX_VALUE);
-                    Map<Boolean, List<String>> excluded = configTexts.stream()
-                            .collect(Collectors.partitioningBy(text -> text.endsWith(DestinationConfigs.EXCLUDED)));
-                    add(findings, Severity.UNKNOWN, "SYNC", problems(topics));
-                    add(findings, Severity.ERROR, "CONFIG", excluded.get(false));
-                    add(findings, Severity.WARNING, "CONFIG", excluded.get(true));
-                    add(
-                            findings,
-                            Severity.ERROR,
-                            "GROUP_OFFSETS",
-                            comparison.differences(topics, row -> !row.isExpected()));
-                    add(
-                            findings,
-                            Severity.WARNING,
-                            "GROUP_OFFSETS",
-                            comparison.differences(topics, GroupComparison.Row::isExpected));
-                    add(findings, Severity.WARNING, "GROUP_OFFSETS", groupSync.unsynced());
-                    AccessReport access = acls.verify(topics);
-                    add(findings, Severity.ERROR, "ACLS", access.differences());
-                    add(findings, Severity.WARNING, "ACLS", access.warnings());
-                    add(findings, Severity.WARNING, "ACLS", acls.credentialDifferences());
-                    if (!mirror.config().syncs().syncsAcls()) {
-                        add(
-                                findings,
-                                Severity.WARNING,
-                                "ACLS",
-                                List.of("ACLs were not compared, because acls.include and acls.exclude select none"));
-                    }
-                    if (mirror.config().filters().containsKey(MirrorKey.GROUPS_INCLUDE)
-                            || mirror.config().filters().containsKey(MirrorKey.GROUPS_EXCLUDE)) {
-                        add(
-                                findings,
-                                Severity.WARNING,
-                                "GROUP_OFFSETS",
-                                List.of("only the groups that groups.include and groups.exclude select were compared"));
-                    }
-                    done.accept(findings);
-                })));
+        acls.timer().now(() -> configs.now(() -> groups.now(() -> done.accept(findings(topics)))));
     }
 
-    private static void add(List<MirrorFinding> findings, Severity severity, String kind, List<String> texts) {
-        texts.forEach(text -> findings.add(new MirrorFinding(severity, kind, null, text)));
+    private List<MirrorFinding> findings(List<String> topics) {
+        List<MirrorFinding> findings = new ArrayList<>();
+        problems(topics)
+                .forEach(text -> add(findings, Severity.UNKNOWN, "SYNC", List.of(StatusCode.SYNC_FAILED.of(text))));
+        List<String> known = topics.stream().filter(configSync::isKnown).toList();
+        Map<Boolean, List<Notice>> excluded = configSync.differences(known, Integer.MAX_VALUE).stream()
+                .collect(Collectors.partitioningBy(notice -> notice.is(StatusCode.CONFIG_EXCLUDED)));
+        add(findings, Severity.ERROR, "CONFIG", excluded.get(false));
+        add(findings, Severity.WARNING, "CONFIG", excluded.get(true));
+        add(findings, Severity.ERROR, "GROUP_OFFSETS", comparison.differences(topics, row -> !row.isExpected()));
+        add(findings, Severity.WARNING, "GROUP_OFFSETS", comparison.differences(topics, row -> row.isExpected()));
+        add(findings, Severity.WARNING, "GROUP_OFFSETS", groupSync.unsynced());
+        AccessReport access = acls.verify(topics);
+        add(findings, Severity.ERROR, "ACLS", access.differences());
+        add(findings, Severity.WARNING, "ACLS", access.warnings());
+        add(findings, Severity.WARNING, "ACLS", acls.credentialDifferences());
+        if (!mirror.config().syncs().syncsAcls()) {
+            add(findings, Severity.WARNING, "ACLS", List.of(StatusCode.ACLS_NOT_COMPARED.of()));
+        }
+        if (mirror.config().filters().containsKey(MirrorKey.GROUPS_INCLUDE)
+                || mirror.config().filters().containsKey(MirrorKey.GROUPS_EXCLUDE)) {
+            add(findings, Severity.WARNING, "GROUP_OFFSETS", List.of(StatusCode.GROUPS_FILTERED.of()));
+        }
+        return findings;
+    }
+
+    private static void add(List<MirrorFinding> findings, Severity severity, String kind, List<Notice> notices) {
+        notices.forEach(notice -> findings.add(new MirrorFinding(severity, kind, null, notice)));
     }
 
     /** What the last rounds could not do for these topics. */
@@ -222,37 +205,33 @@ public final class Syncs {
 
     /** What applications would find different on the destination for this topic. It stays valid after the topic has stopped, for the receipt. */
     public List<String> differences(String topic) {
-        List<String> differences = new ArrayList<>(configSync.differences(topic));
+        List<Notice> differences = new ArrayList<>(configSync.differences(topic));
         differences.addAll(comparison.differences(List.of(topic), row -> true));
         differences.addAll(groupSync.differences(topic));
         differences.addAll(clamp.differences(topic));
         differences.addAll(acls.differences());
-        return differences;
+        return differences.stream().map(Notice::text).toList();
     }
 
     /** Describes config changes that are held until an operator accepts them. */
-    public List<String> held() {
-        return configs.report().state().equals(ConfigSync.HELD)
-                ? configs.report().notes()
-                : List.of();
+    public List<Notice> held() {
+        return configs.last().state().equals(ConfigSync.HELD) ? configs.last().notes() : List.of();
     }
 
     public List<MirrorSync> report() {
-        return List.of(groupsReport(), configs.report(), acls.report());
+        SyncNotes configNotes = new SyncNotes(List.of(), configs.last().notes(), List.of());
+        return List.of(groupsReport(), configs.report(configNotes), acls.report());
     }
 
     private MirrorSync groupsReport() {
-        MirrorSync round = groups.report();
-        List<String> notes = new ArrayList<>(round.notes());
+        List<Notice> differences = new ArrayList<>();
         List<String> topics = activeTopics().stream().map(LocalTopic::name).toList();
         if (!topics.isEmpty()) {
             // While a topic is mirrored, a clamped offset is ordinary lag.
-            comparison
-                    .differences(topics, row -> row.difference() != GroupDifference.CLAMPED)
-                    .forEach(text -> notes.add("differs: " + text));
-            groupSync.unsynced().forEach(text -> notes.add("differs: " + text));
+            differences.addAll(comparison.differences(topics, row -> row.difference() != GroupDifference.CLAMPED));
+            differences.addAll(groupSync.unsynced());
         }
-        return new MirrorSync(round.name(), round.state(), round.errorMessage(), round.lastSuccessAgoMs(), notes);
+        return groups.report(new SyncNotes(groups.last().notes(), differences, List.of()));
     }
 
     public void close() {

@@ -8,6 +8,9 @@ import io.kagami.mirror.core.EffectiveConfigs;
 import io.kagami.mirror.core.RetentionRules;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.Remedy;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -25,7 +28,7 @@ public final class TopicOverrides {
 
     private final MirrorContext mirror;
     private final SourceConfigs configs;
-    private final Deque<String> notes = new ArrayDeque<>();
+    private final Deque<Notice> notes = new ArrayDeque<>();
 
     /** @param warning for the result of the start command, or null */
     public record Initial(Map<String, String> overrides, String warning) {}
@@ -35,7 +38,7 @@ public final class TopicOverrides {
         this.configs = configs;
     }
 
-    public List<String> notes() {
+    public List<Notice> notes() {
         return List.copyOf(notes);
     }
 
@@ -58,10 +61,10 @@ public final class TopicOverrides {
 
     private String unreadWarning(String topic) {
         return "the source's topic configs cannot be read, so they are not synced, and the destination keeps every record"
-                + " above the source's log start offset; "
+                + " above the source's log start offset. "
                 + (configs.isDenied(topic)
-                        ? ConfigSync.ACL_REMEDY
-                        : "the mirror retries, and --describe shows the cause");
+                        ? Remedy.ALLOW_DESCRIBE_CONFIGS.text(Map.of())
+                        : "The mirror retries, and --describe shows the cause");
     }
 
     private Map<String, String> usable(String topic, List<Change> changes) {
@@ -70,18 +73,19 @@ public final class TopicOverrides {
             if (change.action() == Action.APPLY) {
                 usable.put(change.key(), change.value());
             } else {
-                note(Printable.text("topic " + topic + ": override " + change.key() + "=" + change.value()
-                        + " was not synced: " + change.why()));
+                note(StatusCode.OVERRIDE_REFUSED
+                        .of(topic, change.key(), change.value(), change.why())
+                        .map(Printable::text));
             }
         }
         return usable;
     }
 
-    private void note(String text) {
-        if (notes.contains(text)) {
+    private void note(Notice note) {
+        if (notes.contains(note)) {
             return;
         }
-        notes.addLast(text);
+        notes.addLast(note);
         if (notes.size() > NOTES_MAX) {
             notes.removeFirst();
         }

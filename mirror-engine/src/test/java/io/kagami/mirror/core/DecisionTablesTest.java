@@ -8,6 +8,8 @@ import io.kagami.mirror.core.EpochFence.Action;
 import io.kagami.mirror.core.MetadataDiff.Finding;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import io.kagami.mirror.core.OffsetRules.Verdict;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -52,7 +54,7 @@ class DecisionTablesTest {
         EpochFence.Verdict verdict = EpochFence.judge(batch, metadata, local);
         assertThat(verdict.action()).isEqualTo(action);
         assertThat(verdict.target()).isEqualTo(target);
-        assertThat(verdict.text() != null).isEqualTo(action == Action.FAIL);
+        assertThat(verdict.cause() != null).isEqualTo(action == Action.FAIL);
     }
 
     @Test
@@ -63,7 +65,7 @@ class DecisionTablesTest {
         assertThatThrownBy(() -> EpochFence.handOver(Integer.MAX_VALUE, 3)).isInstanceOf(ArithmeticException.class);
         assertThat(EpochFence.handOver(7, 12)).isEqualTo(13);
         assertThat(EpochFence.refusal(1 << 30)).isNull();
-        assertThat(EpochFence.refusal((1 << 30) + 1)).contains("1073741825");
+        assertThat(EpochFence.refusal((1 << 30) + 1)).isEqualTo(StatusCode.EPOCH_TOO_HIGH.of(1073741825, 1 << 30));
     }
 
     private static Verdict offsets(
@@ -88,7 +90,7 @@ class DecisionTablesTest {
         assertThat(offsets(10, 50, 3, 0, new EpochAnswer(-1, -1), 2))
                 .isInstanceOfSatisfying(Verdict.Failed.class, f -> {
                     assertThat(f.failure().permanent()).isTrue();
-                    assertThat(f.failure().text()).contains("has no end offset for leader epoch 3");
+                    assertThat(f.failure().cause()).isEqualTo(StatusCode.EPOCH_UNKNOWN.of(3));
                 });
     }
 
@@ -229,18 +231,20 @@ class DecisionTablesTest {
     @CsvSource({
         "3, 10, 100, 3, 10, 100, ''",
         "3, 10, 100, 3, 20, 200, ''",
-        "3, 10, 100, 3, 9, 200, log start offset decreased from 10 to 9 in leader epoch 3",
-        "3, 10, 100, 3, 10, 99, end offset decreased from 100 to 99 in leader epoch 3",
+        "3, 10, 100, 3, 9, 200, log start/10/9/3",
+        "3, 10, 100, 3, 10, 99, end/100/99/3",
         "3, 10, 100, 3, -1, -1, ''",
         "3, 10, 100, 4, 0, 50, ''",
         "-1, -1, -1, 3, 0, 0, ''",
         "-1, 10, 100, -1, 0, 0, ''",
     })
     void aLogWithoutTopicIdIsAnotherOneWhenItGoesBackUnderTheSameLeader(
-            int epoch, long start, long end, int laterEpoch, long laterStart, long laterEnd, String why) {
-        String found =
+            int epoch, long start, long end, int laterEpoch, long laterStart, long laterEnd, String values) {
+        Notice found =
                 new SourceMark(epoch, start, end).contradiction(new SourceMark(laterEpoch, laterStart, laterEnd));
-        assertThat(found == null ? "" : found).endsWith(why).matches(text -> !why.isEmpty() || text.isEmpty());
+        assertThat(found)
+                .isEqualTo(
+                        values.isEmpty() ? null : StatusCode.SOURCE_OFFSET_DECREASED.of((Object[]) values.split("/")));
     }
 
     @Test

@@ -2,7 +2,9 @@ package io.kagami.mirror.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.protocol.status.StatusCode;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -52,15 +54,17 @@ class EffectiveConfigsTest {
     @ParameterizedTest
     @CsvSource({
         "retention.ms=100 segment.bytes=5, true, ''",
-        "compression.type=lz4, true, compression.type is lz4 on the source and producer on the destination",
-        "retention.ms=200, false, retention.ms is 200 on the source and 100 on the destination",
-        "retention.ms=bad, false, retention.ms=bad on the source is not synced: invalid",
-        "retention.ms=5, true, held: retention.ms would change from 100 to 5 and may delete destination records",
+        "compression.type=lz4, true, 'CONFIG_DIFFERS {config=compression.type, destination=producer, source=lz4}'",
+        "retention.ms=200, false, 'CONFIG_DIFFERS {config=retention.ms, destination=100, source=200}'",
+        "retention.ms=bad, false, 'CONFIG_REFUSED {config=retention.ms, reason=invalid, source=bad}'",
+        "retention.ms=5, true, 'CONFIG_NOT_APPLIED {change=retention.ms would change from 100 to 5 and may delete destination records, config=retention.ms}'",
     })
     void differencesAreNamedAndUnappliedRetentionSuspendsCleaning(String inherited, boolean mayClean, String expected) {
         EffectiveConfigs source = EffectiveConfigs.of(configs(inherited), Set.of());
         DestinationConfigs topic = destination("", "");
-        assertThat(String.join("; ", topic.differences(source, false, "held"))).isEqualTo(expected);
+        assertThat(topic.differences(source, false, StatusCode.CONFIG_NOT_APPLIED::of))
+                .map(notice -> notice.code() + " " + notice.values())
+                .isEqualTo(expected.isEmpty() ? List.of() : List.of(expected));
         assertThat(RetentionRules.mayClean(topic.changes(source, false))).isEqualTo(mayClean);
     }
 

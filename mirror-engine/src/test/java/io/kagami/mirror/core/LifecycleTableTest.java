@@ -13,6 +13,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Decision.Illegal;
 import io.kagami.mirror.core.Decision.Step;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -27,6 +29,9 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class LifecycleTableTest {
+    private static final Notice CAUSE = StatusCode.TAIL_DIFFERS.of();
+    private static final Notice BROKEN = StatusCode.LOG_OFFLINE.of();
+
     /** The specification's table, written a second time: target, then the states it may be entered from; "none" = never seen. */
     private static final Map<Phase, String> SPECIFIED = Map.of(
             LOG_ALIGNMENT, "none STOPPED FAILED PAUSED",
@@ -40,11 +45,11 @@ class LifecycleTableTest {
             FAILED, "none LOG_ALIGNMENT EPOCH_FENCING ULE_RECOVERY MIRRORING PAUSING PAUSED STOPPING FAILED");
 
     private static PartitionState in(Phase phase) {
-        return new PartitionState(phase, 5, null, 0, phase == FAILED ? "broken" : null);
+        return new PartitionState(phase, 5, null, 0, phase == FAILED ? BROKEN : null);
     }
 
     private static PartitionState in(Phase phase, Phase previous, int attempt) {
-        return new PartitionState(phase, 5, previous, attempt, phase == FAILED ? "broken" : null);
+        return new PartitionState(phase, 5, previous, attempt, phase == FAILED ? BROKEN : null);
     }
 
     /** Every state a partition can be in, none included, with every previous state and attempt count that matters. */
@@ -131,11 +136,11 @@ class LifecycleTableTest {
         events.put("onHandedOver", Lifecycle::onHandedOver);
         events.put("onAlreadyWritable", Lifecycle::onAlreadyWritable);
         events.put(
-                "onFailure:permanent", s -> Lifecycle.onFailure(s, Failure.permanent("x"), RetryPolicy.DEFAULT, 0.5));
+                "onFailure:permanent", s -> Lifecycle.onFailure(s, Failure.permanent(CAUSE), RetryPolicy.DEFAULT, 0.5));
         events.put(
-                "onFailure:retryable", s -> Lifecycle.onFailure(s, Failure.retryable("x"), RetryPolicy.DEFAULT, 0.5));
-        events.put("onFailure:realign", s -> Lifecycle.onFailure(s, Failure.realign("x"), RetryPolicy.DEFAULT, 0.5));
-        events.put("onFailure:storage", s -> Lifecycle.onFailure(s, Failure.storage("x"), RetryPolicy.DEFAULT, 0.5));
+                "onFailure:retryable", s -> Lifecycle.onFailure(s, Failure.retryable(CAUSE), RetryPolicy.DEFAULT, 0.5));
+        events.put("onFailure:realign", s -> Lifecycle.onFailure(s, Failure.realign(CAUSE), RetryPolicy.DEFAULT, 0.5));
+        events.put("onFailure:storage", s -> Lifecycle.onFailure(s, Failure.storage(CAUSE), RetryPolicy.DEFAULT, 0.5));
         return events;
     }
 
@@ -234,7 +239,7 @@ class LifecycleTableTest {
         decisions.add(Lifecycle.onProgress(s));
         decisions.add(Lifecycle.onQuiet(s));
         decisions.add(Lifecycle.onHandedOver(s));
-        for (Failure failure : List.of(Failure.permanent("p"), Failure.retryable("r"), Failure.realign("a"))) {
+        for (Failure failure : List.of(Failure.permanent(CAUSE), Failure.retryable(CAUSE), Failure.realign(CAUSE))) {
             decisions.add(Lifecycle.onFailure(s, failure, RetryPolicy.DEFAULT, 0.5));
         }
         return decisions;
@@ -294,7 +299,7 @@ class LifecycleTableTest {
             assertThat(resumed.next().phase()).isEqualTo(after);
             if (before == FAILED) {
                 assertThat(resumed.next().retryAttempt()).isEqualTo(-1);
-                assertThat(resumed.next().errorMessage()).isEqualTo("broken");
+                assertThat(resumed.next().error()).isEqualTo(BROKEN);
             }
         });
     }
@@ -310,8 +315,8 @@ class LifecycleTableTest {
 
     @Test
     void aRetryGoesBackToMirroringOnlyIfTheFailureLeftTheLogIntact() {
-        assertThat(retryOf(Failure.retryable("x"))).isEqualTo(MIRRORING);
-        assertThat(retryOf(Failure.realign("x"))).isEqualTo(LOG_ALIGNMENT);
+        assertThat(retryOf(Failure.retryable(CAUSE))).isEqualTo(MIRRORING);
+        assertThat(retryOf(Failure.realign(CAUSE))).isEqualTo(LOG_ALIGNMENT);
     }
 
     private static Phase retryOf(Failure failure) {
@@ -326,14 +331,14 @@ class LifecycleTableTest {
         RetryPolicy twice = new RetryPolicy(100, 1000, 2);
         PartitionState s = in(MIRRORING);
         for (int attempt = 1; attempt <= 2; attempt++) {
-            Step failed = (Step) Lifecycle.onFailure(s, Failure.retryable("x"), twice, 0.5);
+            Step failed = (Step) Lifecycle.onFailure(s, Failure.retryable(CAUSE), twice, 0.5);
             assertThat(failed.next().retryAttempt()).isEqualTo(attempt);
             s = ((Step) Lifecycle.onRetryDue(failed.next(), Desired.MIRRORING)).next();
             assertThat(s.retryAttempt()).isEqualTo(attempt);
         }
-        Step last = (Step) Lifecycle.onFailure(s, Failure.retryable("x"), twice, 0.5);
+        Step last = (Step) Lifecycle.onFailure(s, Failure.retryable(CAUSE), twice, 0.5);
         assertThat(last.next().retryAttempt()).isEqualTo(-1);
-        assertThat(last.next().errorMessage()).contains("gave up after 2 attempts");
+        assertThat(last.next().error()).isEqualTo(CAUSE.with(Notice.ATTEMPTS, 2));
         assertThat(last.effects()).containsExactly(new Effect.StopFetch());
         assertThat(((Step) Lifecycle.onProgress(s)).next().retryAttempt()).isZero();
     }
@@ -344,7 +349,7 @@ class LifecycleTableTest {
         assertThat(Lifecycle.firstAlignment(first)).isTrue();
         assertThat(Lifecycle.firstAlignment(next(Lifecycle.onDesired(first, Desired.MIRRORING, false, 10))))
                 .isTrue();
-        for (Failure failure : List.of(Failure.permanent("p"), Failure.retryable("r"), Failure.realign("a"))) {
+        for (Failure failure : List.of(Failure.permanent(CAUSE), Failure.retryable(CAUSE), Failure.realign(CAUSE))) {
             PartitionState failed = next(Lifecycle.onFailure(first, failure, RetryPolicy.DEFAULT, 0.5));
             assertThat(Lifecycle.firstAlignment(next(Lifecycle.onRecover(failed, Desired.MIRRORING))))
                     .isTrue();
@@ -358,7 +363,7 @@ class LifecycleTableTest {
                     .isTrue();
         }
         PartitionState mirroring = next(Lifecycle.onAligned(first, false));
-        PartitionState later = next(Lifecycle.onFailure(mirroring, Failure.realign("a"), RetryPolicy.DEFAULT, 0.5));
+        PartitionState later = next(Lifecycle.onFailure(mirroring, Failure.realign(CAUSE), RetryPolicy.DEFAULT, 0.5));
         PartitionState again = next(Lifecycle.onRetryDue(later, Desired.MIRRORING));
         assertThat(Lifecycle.firstAlignment(again)).isFalse();
         assertThat(Lifecycle.onCommand(again)).as("no permit counts").isFalse();
@@ -368,16 +373,17 @@ class LifecycleTableTest {
     @Test
     void whatAnOperatorPermitsWithRecoverCountsForThatAlignmentAndItsRetriesOnly() {
         PartitionState failed =
-                next(Lifecycle.onFailure(in(MIRRORING), Failure.permanent("p"), RetryPolicy.DEFAULT, 0.5));
+                next(Lifecycle.onFailure(in(MIRRORING), Failure.permanent(CAUSE), RetryPolicy.DEFAULT, 0.5));
         PartitionState asked = next(Lifecycle.onRecover(failed, Desired.MIRRORING));
         assertThat(Lifecycle.onCommand(asked)).isTrue();
         assertThat(Lifecycle.firstAlignment(asked)).isFalse();
         PartitionState retried = next(Lifecycle.onRetryDue(
-                next(Lifecycle.onFailure(asked, Failure.retryable("r"), RetryPolicy.DEFAULT, 0.5)), Desired.MIRRORING));
+                next(Lifecycle.onFailure(asked, Failure.retryable(CAUSE), RetryPolicy.DEFAULT, 0.5)),
+                Desired.MIRRORING));
         assertThat(Lifecycle.onCommand(retried)).isTrue();
         PartitionState mirroring = next(Lifecycle.onAligned(retried, false));
         PartitionState later = next(Lifecycle.onRetryDue(
-                next(Lifecycle.onFailure(mirroring, Failure.realign("a"), RetryPolicy.DEFAULT, 0.5)),
+                next(Lifecycle.onFailure(mirroring, Failure.realign(CAUSE), RetryPolicy.DEFAULT, 0.5)),
                 Desired.MIRRORING));
         assertThat(Lifecycle.onCommand(later)).isFalse();
     }
@@ -402,7 +408,7 @@ class LifecycleTableTest {
 
     @Test
     void aRecoveryFromAnUncleanElectionThatFailsIsRememberedUntilAnAlignmentEnds() {
-        for (Failure failure : List.of(Failure.retryable("r"), Failure.realign("a"), Failure.storage("s"))) {
+        for (Failure failure : List.of(Failure.retryable(CAUSE), Failure.realign(CAUSE), Failure.storage(CAUSE))) {
             PartitionState failed = next(Lifecycle.onFailure(in(ULE_RECOVERY), failure, RetryPolicy.DEFAULT, 0.5));
             PartitionState again = next(Lifecycle.onRetryDue(failed, Desired.MIRRORING));
             assertThat(again.phase()).isEqualTo(LOG_ALIGNMENT);
@@ -417,7 +423,8 @@ class LifecycleTableTest {
                             .phase())
                     .isEqualTo(ULE_RECOVERY);
             PartitionState mirroring = next(Lifecycle.onAligned(again, false));
-            PartitionState later = next(Lifecycle.onFailure(mirroring, Failure.realign("a"), RetryPolicy.DEFAULT, 0.5));
+            PartitionState later =
+                    next(Lifecycle.onFailure(mirroring, Failure.realign(CAUSE), RetryPolicy.DEFAULT, 0.5));
             assertThat(Lifecycle.afterUnclean(next(Lifecycle.onRetryDue(later, Desired.MIRRORING))))
                     .isFalse();
         }
@@ -425,9 +432,9 @@ class LifecycleTableTest {
 
     @Test
     void theRecoverOfAFailedAlignmentStaysUnsettledOverRetriesAndPauses() {
-        PartitionState diverged = new PartitionState(FAILED, 1, LOG_ALIGNMENT, -1, "diverged");
+        PartitionState diverged = new PartitionState(FAILED, 1, LOG_ALIGNMENT, -1, BROKEN);
         PartitionState recovering = next(Lifecycle.onRecover(diverged, Desired.MIRRORING));
-        PartitionState failed = next(Lifecycle.onFailure(recovering, Failure.realign("a"), RetryPolicy.DEFAULT, 0.5));
+        PartitionState failed = next(Lifecycle.onFailure(recovering, Failure.realign(CAUSE), RetryPolicy.DEFAULT, 0.5));
         assertThat(failed.unsettled()).isTrue();
         assertThat(Lifecycle.recoversFailedAlignment(next(Lifecycle.onRetryDue(failed, Desired.MIRRORING))))
                 .isTrue();
@@ -438,7 +445,7 @@ class LifecycleTableTest {
             assertThat(Lifecycle.recoversFailedAlignment(
                             next(Lifecycle.onDesired(paused, Desired.MIRRORING, false, 10))))
                     .isTrue();
-            assertThat(next(Lifecycle.onFailure(interrupted, Failure.permanent("b"), RetryPolicy.DEFAULT, 0.5))
+            assertThat(next(Lifecycle.onFailure(interrupted, Failure.permanent(CAUSE), RetryPolicy.DEFAULT, 0.5))
                             .previous())
                     .isEqualTo(LOG_ALIGNMENT);
         }
@@ -476,7 +483,7 @@ class LifecycleTableTest {
     @Test
     void noRetryAtAllMakesEveryFailurePermanent() {
         Step failed =
-                (Step) Lifecycle.onFailure(in(MIRRORING), Failure.retryable("x"), new RetryPolicy(100, 1000, 0), 0.5);
+                (Step) Lifecycle.onFailure(in(MIRRORING), Failure.retryable(CAUSE), new RetryPolicy(100, 1000, 0), 0.5);
         assertThat(failed.next().retryAttempt()).isEqualTo(-1);
     }
 

@@ -3,6 +3,7 @@ package io.kagami.mirror.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.LoopRules.View;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -38,7 +39,11 @@ class LoopRulesTest {
         assertThat(loop.isPresent()).isEqualTo(names != null);
         loop.ifPresent(failure -> {
             assertThat(failure.permanent()).isTrue();
-            assertThat(failure.text()).contains(names).contains("topic t").contains("nothing was truncated");
+            assertThat(failure.cause())
+                    .isEqualTo(
+                            names.equals("reverse mirror")
+                                    ? StatusCode.REVERSE_MIRROR.of("t", "m", "me -> src -> me")
+                                    : StatusCode.MIRROR_LOOP.of("t", names));
         });
     }
 

@@ -2,6 +2,8 @@ package io.kagami.mirror.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,15 +41,14 @@ class RecoverRequestTest {
     }
 
     @Test
-    void aStoredRecopyIsRecognizedInEitherWording() {
-        assertThat(Lifecycle.awaitsRecopy(failedWith("the partition is being recopied at an operator's request")))
+    void aStoredRecopyIsRecognizedByItsCode() {
+        assertThat(Lifecycle.awaitsRecopy(failedWith(StatusCode.RECOPYING.of())))
                 .isTrue();
-        assertThat(Lifecycle.awaitsRecopy(failedWith("it is copied anew, as an operator asked")))
-                .isTrue();
-        assertThat(Lifecycle.awaitsRecopy(failedWith("another failure"))).isFalse();
+        assertThat(Lifecycle.awaitsRecopy(failedWith(StatusCode.LOG_OFFLINE.of())))
+                .isFalse();
     }
 
-    private static PartitionState failedWith(String error) {
+    private static PartitionState failedWith(Notice error) {
         return new PartitionState(Phase.FAILED, 3, Phase.FAILED, 1, error);
     }
 }

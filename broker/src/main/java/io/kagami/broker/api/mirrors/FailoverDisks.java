@@ -9,6 +9,8 @@ import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -37,12 +39,12 @@ final class FailoverDisks {
                 }
             }
             return blocked.isEmpty()
-                    ? new MirrorFinding(Severity.WARNING, "DISK", null, description)
+                    ? new MirrorFinding(Severity.WARNING, "DISK", null, StatusCode.DISK_FULL.of(description))
                     : new MirrorFinding(
                             Severity.ERROR,
                             "DISK",
                             null,
-                            Texts.some(blocked) + ": too few replicas have room for records: " + description);
+                            StatusCode.REPLICAS_FULL.of(description).with(Notice.SUBJECTS, Texts.some(blocked)));
         });
     }
 

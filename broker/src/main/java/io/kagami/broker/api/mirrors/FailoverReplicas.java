@@ -11,6 +11,8 @@ import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -47,36 +49,18 @@ final class FailoverReplicas {
             }
         }
         List<MirrorFinding> findings = new ArrayList<>();
-        if (!blocked.isEmpty()) {
-            findings.add(new MirrorFinding(
-                    Severity.ERROR,
-                    "REPLICAS",
-                    null,
-                    Texts.some(blocked) + ": the ISR is below min.insync.replicas, so a failover would wait. "
-                            + MissingReplicas.remedy(waiting, image.brokers())));
-        }
-        if (!full.isEmpty()) {
-            findings.add(new MirrorFinding(
-                    Severity.ERROR,
-                    "REPLICAS",
-                    null,
-                    Texts.some(full)
-                            + ": the ISR is below min.insync.replicas, so a failover would wait; free the full disks"));
-        }
-        if (!degraded.isEmpty()) {
-            findings.add(
-                    new MirrorFinding(Severity.WARNING, "REPLICAS", null, Texts.some(degraded) + ": under-replicated"));
-        }
-        if (!withoutSpare.isEmpty()) {
-            findings.add(
-                    new MirrorFinding(
-                            Severity.WARNING,
-                            "REPLICAS",
-                            null,
-                            Texts.some(withoutSpare)
-                                    + ": the replication factor is not above min.insync.replicas, so the loss of one node can block a failover."
-                                    + " Add replicas with kafka-reassign-partitions.sh, and raise default.replication.factor for new topics."));
-        }
+        String steps = MissingReplicas.remedy(waiting, image.brokers());
+        add(findings, Severity.ERROR, StatusCode.BELOW_MIN_ISR.of(steps), blocked);
+        add(findings, Severity.ERROR, StatusCode.ISR_DISKS_FULL.of(), full);
+        add(findings, Severity.WARNING, StatusCode.UNDER_REPLICATED.of(), degraded);
+        add(findings, Severity.WARNING, StatusCode.NO_SPARE_REPLICA.of(), withoutSpare);
         return findings;
+    }
+
+    private static void add(List<MirrorFinding> findings, Severity severity, Notice notice, List<String> names) {
+        if (!names.isEmpty()) {
+            findings.add(
+                    new MirrorFinding(severity, "REPLICAS", null, notice.with(Notice.SUBJECTS, Texts.some(names))));
+        }
     }
 }

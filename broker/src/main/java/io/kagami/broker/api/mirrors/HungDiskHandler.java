@@ -22,6 +22,7 @@ import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -105,14 +106,9 @@ public final class HungDiskHandler implements Handler {
     private Body unfinished(PrivateApi api) {
         String waits = "The command is still waiting on node " + nodeId;
         if (api == PrivateApi.CHECK_CLUSTER_MIRROR) {
-            return new CheckClusterMirrorResponse(
-                    (short) 0,
-                    null,
-                    0,
-                    0,
-                    -1,
-                    List.of(new MirrorFinding(
-                            Severity.ERROR, FINDING, null, "the check did not finish on node " + nodeId)));
+            MirrorFinding finding =
+                    new MirrorFinding(Severity.ERROR, FINDING, null, StatusCode.CHECK_UNFINISHED.of(nodeId));
+            return new CheckClusterMirrorResponse((short) 0, null, 0, 0, -1, List.of(finding));
         }
         boolean reads = api == PrivateApi.LIST_CLUSTER_MIRRORS || api == PrivateApi.DESCRIBE_CLUSTER_MIRRORS;
         return ErrorResponses.ofMirror(
@@ -153,8 +149,8 @@ public final class HungDiskHandler implements Handler {
     private Body naming(List<DiskHang> hangs, List<String> lines, CheckClusterMirrorResponse check) {
         boolean blocks = hangs.stream().anyMatch(hang -> hang.node() == nodeId || active.test(hang.node()));
         List<MirrorFinding> findings = new ArrayList<>(check.findings());
-        lines.forEach(line ->
-                findings.add(new MirrorFinding(blocks ? Severity.ERROR : Severity.WARNING, FINDING, null, line)));
+        Severity severity = blocks ? Severity.ERROR : Severity.WARNING;
+        lines.forEach(line -> findings.add(new MirrorFinding(severity, FINDING, null, StatusCode.DISK_HUNG.of(line))));
         return new CheckClusterMirrorResponse(
                 check.errorCode(),
                 withCause(check.errorCode(), check.errorMessage(), lines),
@@ -167,18 +163,8 @@ public final class HungDiskHandler implements Handler {
     private static MirrorDescription naming(List<String> lines, MirrorDescription mirror) {
         List<MirrorSync> syncs = new ArrayList<>(mirror.syncs());
         syncs.add(new MirrorSync(MirrorSync.HUNG_DISKS, "FAILED", String.join("; ", lines), -1, List.of()));
-        return new MirrorDescription(
-                mirror.mirror(),
-                mirror.errorCode(),
-                withCause(mirror.errorCode(), mirror.errorMessage(), lines),
-                mirror.sourceClusterId(),
-                mirror.sourceBootstrapServers(),
-                mirror.sourceStatus(),
-                mirror.topics(),
-                syncs,
-                mirror.retryAttemptsMax(),
-                mirror.losses(),
-                mirror.check());
+        String errorMessage = withCause(mirror.errorCode(), mirror.errorMessage(), lines);
+        return mirror.with(errorMessage, mirror.topics(), syncs, mirror.check());
     }
 
     private static String withCause(short errorCode, String message, List<String> lines) {

@@ -21,6 +21,8 @@ import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -85,7 +87,8 @@ public final class InspectionHandler {
 
     private static PlanClusterMirrorResponse withWarnings(PlanClusterMirrorResponse plan, List<String> warnings) {
         List<MirrorFinding> findings = new ArrayList<>(plan.findings());
-        warnings.forEach(warning -> findings.add(new MirrorFinding(Severity.WARNING, "MIRROR_CONFIG", null, warning)));
+        warnings.forEach(warning -> findings.add(
+                new MirrorFinding(Severity.WARNING, "MIRROR_CONFIG", null, StatusCode.MIRROR_CONFIG.of(warning))));
         return new PlanClusterMirrorResponse(
                 plan.errorCode(),
                 plan.errorMessage(),
@@ -109,12 +112,14 @@ public final class InspectionHandler {
         return inspections.check(request.mirror(), topics, maxLagMs).thenApply(checked -> {
             List<MirrorFinding> findings = new ArrayList<>(checked.findings());
             if (!cluster.quorum().problem().isEmpty()) {
-                findings.add(new MirrorFinding(
-                        Severity.ERROR, "REPLICAS", null, cluster.quorum().problem()));
+                Notice problem =
+                        StatusCode.QUORUM_UNAVAILABLE.of(cluster.quorum().problem());
+                findings.add(new MirrorFinding(Severity.ERROR, "REPLICAS", null, problem));
             } else {
                 QuorumHealth.of(cluster)
                         .failoverRisks(cluster.image().brokers())
-                        .forEach(risk -> findings.add(new MirrorFinding(Severity.WARNING, "QUORUM", null, risk)));
+                        .forEach(risk -> findings.add(new MirrorFinding(
+                                Severity.WARNING, "QUORUM", null, StatusCode.QUORUM_AT_RISK.of(risk))));
             }
             Predicate<String> selected = TopicSelector.of(topics.topics(), topics.exclude())::matches;
             FullDisks disks = fullDisks.get();

@@ -239,7 +239,8 @@ public final class MirrorHandler {
                             (int) topics,
                             spec.sourceClusterId(),
                             spec.configs().getOrDefault("bootstrap.servers", ""),
-                            failure == null ? described.sourceStatus() : Causes.rootMessage(failure)))
+                            failure == null ? described.sourceStatus() : Causes.rootMessage(failure),
+                            failure == null ? described.health() : null))
                     .toCompletableFuture());
         }
         return CompletableFuture.allOf(listings.toArray(CompletableFuture<?>[]::new))

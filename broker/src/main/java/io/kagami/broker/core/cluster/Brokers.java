@@ -82,6 +82,11 @@ public final class Brokers {
         return metadataVersion > Registration.VERSION_4;
     }
 
+    /** Whether every node can read the code of a failure in {@code __mirror_state}. */
+    public boolean storesStatusCodes() {
+        return metadataVersion > Registration.VERSION_4;
+    }
+
     /** Whether the broker is active or about to become so. */
     boolean hasReturned(int id) {
         return isActive(id) || (isBroker(id) && nodes.get(id).starting());

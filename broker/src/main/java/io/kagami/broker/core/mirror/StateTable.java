@@ -99,10 +99,11 @@ public final class StateTable {
         /**
          * @param leaderEpoch local leader epoch of the writer
          * @param expectedStateEpoch of what is stored, 0 when that is nothing
+         * @param codes whether every node can read an error's code and values
          * @throws FencedWrite when another write came first or the writer leads no more
          */
         public PartitionState propose(
-                StoreKey.OfState key, PartitionState next, int leaderEpoch, int expectedStateEpoch) {
+                StoreKey.OfState key, PartitionState next, int leaderEpoch, int expectedStateEpoch, boolean codes) {
             StoredState stored = stored(key);
             int storedEpoch = stored == null ? 0 : stored.state().stateEpoch();
             if (stored != null && leaderEpoch < stored.leaderEpoch()) {
@@ -118,7 +119,8 @@ public final class StateTable {
             }
             // WriteMirrorStates does not carry the recovery index, and losing it would repeat a recopy.
             long recoveryIndex = stored == null ? 0 : stored.state().recoveryIndex();
-            PartitionState accepted = StoreRecords.fit(next.recovered(recoveryIndex), Math.addExact(storedEpoch, 1));
+            PartitionState accepted =
+                    StoreRecords.fit(next.recovered(recoveryIndex), Math.addExact(storedEpoch, 1), codes);
             changed.put(key, new StoredState(accepted, leaderEpoch));
             return accepted;
         }

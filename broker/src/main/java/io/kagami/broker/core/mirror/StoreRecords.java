@@ -7,8 +7,11 @@ import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.LongNames;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.Set;
 import java.util.function.Function;
 
 /**
@@ -23,6 +26,13 @@ public final class StoreRecords {
     private static final short VERSION = 0;
     /** Appends the recovery index to a state. A state without one is written as version 0. */
     private static final short RECOVERED_STATE_VERSION = 1;
+
+    /** Has the error's code in place of its text, and appends the recovery index and the error's values. */
+    private static final short CODED_STATE_VERSION = 2;
+
+    /** How versions 0 and 1 mark the first step of a recopy. */
+    private static final Set<String> RECOPY_MARKERS = Set.of(
+            "the partition is being recopied at an operator's request", "it is copied anew, as an operator asked");
 
     private static final int ERROR_CHARS_MAX = 4000;
 
@@ -54,16 +64,30 @@ public final class StoreRecords {
 
     public static byte[] value(StoredState stored) {
         PartitionState state = stored.state();
-        boolean recovered = state.recoveryIndex() != 0;
+        Notice error = state.error();
+        // The lowest version that preserves the state is used.
+        boolean coded = error != null && !error.equals(uncoded(error.text()));
+        boolean recovered = coded || state.recoveryIndex() != 0;
         ByteWriter out = new ByteWriter()
-                .int16(recovered ? RECOVERED_STATE_VERSION : VERSION)
+                .int16(coded ? CODED_STATE_VERSION : recovered ? RECOVERED_STATE_VERSION : VERSION)
                 .int8(state.phase().value())
                 .int32(stored.leaderEpoch())
                 .int32(state.stateEpoch())
-                .string(state.errorMessage())
+                .string(coded ? error.code() : state.errorMessage())
                 .int16(state.retryAttempt())
                 .int8(state.previous() == null ? -1 : state.previous().value());
-        return (recovered ? out.int64(state.recoveryIndex()) : out).toBytes();
+        if (recovered) {
+            out.int64(state.recoveryIndex());
+        }
+        return (coded ? out.strings(error.values()) : out).toBytes();
+    }
+
+    /** The error of a state that has only text, as in versions 0 and 1 and in WriteMirrorStates; null for null. */
+    public static Notice uncoded(String text) {
+        if (text == null) {
+            return null;
+        }
+        return RECOPY_MARKERS.contains(text) ? StatusCode.RECOPYING.of() : StatusCode.UNCLASSIFIED.of(text);
     }
 
     public static byte[] value(LastPosition position) {
@@ -124,23 +148,18 @@ public final class StoreRecords {
     /** @throws IllegalStateException as {@link #key(byte[])} */
     public static StoredState state(byte[] bytes) {
         return read("state", bytes, in -> {
-            short version = readVersion(in, RECOVERED_STATE_VERSION);
+            short version = readVersion(in, CODED_STATE_VERSION);
             Phase phase = Phase.of(in.int8());
             int leaderEpoch = in.int32();
             int stateEpoch = in.int32();
-            String error = in.string();
+            String text = in.string();
             short attempt = in.int16();
             byte previous = in.int8();
-            long recoveryIndex = version == RECOVERED_STATE_VERSION ? in.int64() : 0;
+            long recoveryIndex = version >= RECOVERED_STATE_VERSION ? in.int64() : 0;
+            Notice error = version >= CODED_STATE_VERSION ? new Notice(text, in.strings()) : uncoded(text);
+            Phase before = previous == -1 ? null : Phase.of(previous);
             return new StoredState(
-                    new PartitionState(
-                            phase,
-                            stateEpoch,
-                            previous == -1 ? null : Phase.of(previous),
-                            attempt,
-                            error,
-                            recoveryIndex),
-                    leaderEpoch);
+                    new PartitionState(phase, stateEpoch, before, attempt, error, recoveryIndex), leaderEpoch);
         });
     }
 
@@ -152,15 +171,15 @@ public final class StoreRecords {
         });
     }
 
-    /** As it comes back from disk: what has no room is cut to size. */
-    static PartitionState fit(PartitionState state, int stateEpoch) {
-        String error = state.errorMessage();
+    /** The state as it is read back: long values are truncated, and without {@code codes} the error is only text. */
+    static PartitionState fit(PartitionState state, int stateEpoch, boolean codes) {
+        Notice error = codes ? state.error() : uncoded(state.errorMessage());
         return new PartitionState(
                 state.phase(),
                 stateEpoch,
                 state.previous(),
                 Math.max(-1, Math.min(state.retryAttempt(), Short.MAX_VALUE)),
-                error == null || error.length() <= ERROR_CHARS_MAX ? error : error.substring(0, ERROR_CHARS_MAX),
+                error == null ? null : error.map(text -> text.substring(0, Math.min(text.length(), ERROR_CHARS_MAX))),
                 state.recoveryIndex());
     }
 

@@ -5,6 +5,7 @@ import io.kagami.broker.api.mirrors.MirrorHandler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.mirror.StoreRecords;
 import io.kagami.broker.core.mirror.StoredState;
 import io.kagami.broker.mirror.state.StateCalls.Rows;
 import io.kagami.mirror.core.EpochFence;
@@ -148,7 +149,7 @@ public final class StateHandler {
                             state.stateEpoch(),
                             state.previousState() < 0 ? null : phase(state.previousState()),
                             state.retryAttempt(),
-                            state.errorMessage());
+                            StoreRecords.uncoded(state.errorMessage()));
                     return states.propose(
                                     new MirrorPartition(
                                             asked.mirror(), name(state.topicId()), state.topicId(), state.partition()),

@@ -236,12 +236,11 @@ final class StateShards implements StateCalls, AutoCloseable {
         return shard.submit(writes -> {
                     StoreKey.OfState key = new StoreKey.OfState(
                             mirror, id.topicId(), requireLeader(writer).incarnation(), id.partition());
+                    boolean codes = cluster.image().brokers().storesStatusCodes();
                     try {
-                        return new Proposed(
-                                (short) 0,
-                                null,
-                                writes.batch().propose(key, next, leaderEpoch, expectedStateEpoch),
-                                null);
+                        PartitionState accepted =
+                                writes.batch().propose(key, next, leaderEpoch, expectedStateEpoch, codes);
+                        return new Proposed((short) 0, null, accepted, null);
                     } catch (FencedWrite fenced) {
                         return new Proposed(fenced.error().code(), fenced.getMessage(), null, null);
                     }

@@ -18,6 +18,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -73,11 +74,11 @@ class HungDiskHandlerTest {
         for (int node : List.of(1, 2, 3)) {
             hang(node);
             assertThat(check())
-                    .extracting(MirrorFinding::severity, MirrorFinding::kind, MirrorFinding::text)
+                    .extracting(MirrorFinding::severity, MirrorFinding::kind, MirrorFinding::notice)
                     .containsExactly(tuple(
                             node == 3 ? Severity.WARNING : Severity.ERROR,
                             HungDiskHandler.FINDING,
-                            hangs.get(0).text()));
+                            StatusCode.DISK_HUNG.of(hangs.get(0).text())));
         }
     }
 

@@ -31,7 +31,8 @@ class StoreRecordsTest {
                         Arbitraries.strings().ofMaxLength(50).injectNull(0.3),
                         Arbitraries.integers())
                 .as((phase, epoch, previous, attempt, error, leaderEpoch) -> new StoredState(
-                        new PartitionState(phase, epoch, previous, attempt, clean(error)), leaderEpoch));
+                        new PartitionState(phase, epoch, previous, attempt, StoreRecords.uncoded(clean(error))),
+                        leaderEpoch));
     }
 
     /** Half a surrogate pair has no UTF-8. */

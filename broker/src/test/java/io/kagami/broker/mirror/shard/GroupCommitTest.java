@@ -58,7 +58,7 @@ class GroupCommitTest {
 
         CompletableFuture<PartitionState> propose(StoreKey.OfState key, Phase phase, int leaderEpoch, int expected) {
             return commits.submit(writes -> writes.batch()
-                            .propose(key, new PartitionState(phase, 0, null, 0, null), leaderEpoch, expected))
+                            .propose(key, new PartitionState(phase, 0, null, 0, null), leaderEpoch, expected, true))
                     .toCompletableFuture();
         }
     }

@@ -1,5 +1,6 @@
 package io.kagami.sim.mirror;
 
+import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.errorOf;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,6 +12,9 @@ import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.core.Receipt.GroupReceipt;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.source.SourceGroups;
@@ -99,10 +103,8 @@ class GroupOffsetsTest {
         world.run(ROUND_MS);
     }
 
-    private List<String> differences() {
-        return world.operator.sync("groups").notes().stream()
-                .filter(note -> note.startsWith("differs: "))
-                .toList();
+    private List<Notice> differences() {
+        return world.operator.sync("groups").details().differences();
     }
 
     private String stop(String topic, Permit... permits) {
@@ -126,11 +128,9 @@ class GroupOffsetsTest {
     void aDeletedGroupKeepsItsOffsetsAndIsNamedUntilItReturns() {
         simulate(() -> {
             source.committed.remove("billing");
-            assertThat(stop("t0", Permit.DRAIN)).contains(GroupDifference.GONE.text(), "billing (t0-0 at 5)");
-            assertThat(differences())
-                    .singleElement()
-                    .asString()
-                    .contains(GroupDifference.GONE.text(), "billing (t1-0 at 5)");
+            assertThat(stop("t0", Permit.DRAIN))
+                    .contains(StatusCode.GROUPS_GONE.of("billing (t0-0 at 5)").text());
+            assertThat(differences()).containsExactly(StatusCode.GROUPS_GONE.of("billing (t1-0 at 5)"));
             commitOnSource("billing", "t1", 2);
             world.run(ROUND_MS);
             assertThat(offset("billing", "t1")).isEqualTo(2);
@@ -170,7 +170,9 @@ class GroupOffsetsTest {
             world.crash(false);
             commitOnSource("replay", "t0", 1);
             assertThat(stop("t0", Permit.DRAIN))
-                    .contains(GroupDifference.AHEAD.text() + ": billing (t0-0 at 25, source 5)")
+                    .contains(StatusCode.GROUPS_AHEAD
+                            .of("billing (t0-0 at 25, source 5)")
+                            .text())
                     .doesNotContain("replay");
             assertThat(offset("replay", "t0")).isEqualTo(1);
         });
@@ -200,7 +202,7 @@ class GroupOffsetsTest {
             commitOnSource(group, "t0", 2);
             world.run(ROUND_MS);
             assertThat(offset(group, "t0")).isEqualTo(before);
-            assertThat(differences()).singleElement().asString().contains(GroupDifference.SKIPPED.text(), group);
+            assertThat(differences()).singleElement().matches(notice(StatusCode.GROUPS_SKIPPED, "groups", group));
             leave(group);
             if (restart) {
                 world.crash(false);
@@ -227,7 +229,7 @@ class GroupOffsetsTest {
             }
             world.run(4 * ROUND_MS);
             commitOnDestination("billing", 20);
-            assertThat(String.join(" ", differences()))
+            assertThat(Notice.join(differences()))
                     .contains("billing (t0-0 at 20", "busy", "deleted")
                     .doesNotContain("\n");
             commitOnDestination("billing", 21);
@@ -325,12 +327,14 @@ class GroupOffsetsTest {
             source.denied.add("secret");
             world.crash(false);
             world.run(ROUND_MS);
-            assertThat(world.operator.describe().sourceStatus()).contains("missing ACL", "group secret");
+            assertThat(world.operator.describe().health().notes())
+                    .anyMatch(notice(StatusCode.MISSING_ACL, "resourceType", "group")
+                            .and(notice(StatusCode.MISSING_ACL, "names", "secret")));
             assertThat(refusedDrain()).contains("missing ACL", "group secret");
             assertThat(stop("t1", Permit.DRAIN)).contains("missing ACL: secret");
             source.denied.clear();
             assertThat(stop("t0", Permit.DRAIN)).doesNotContain("secret");
-            assertThat(world.operator.describe().sourceStatus()).isEqualTo("connected");
+            assertThat(world.operator.describe().health()).matches(MirrorHealth::isHealthy);
         });
     }
 
@@ -372,7 +376,7 @@ class GroupOffsetsTest {
         simulate(() -> {
             source.shareGroups.add("workers");
             assertThat(stop("t0", Permit.DRAIN)).contains("share groups are not synced: workers");
-            assertThat(differences()).containsExactly("differs: share groups are not synced: workers");
+            assertThat(differences()).containsExactly(StatusCode.SHARE_GROUPS.of("workers"));
         });
     }
 }

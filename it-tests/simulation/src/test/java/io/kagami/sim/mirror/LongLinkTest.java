@@ -4,7 +4,7 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.EngineOptions;
-import io.kagami.mirror.core.Stall;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.disk.SimFileSystem;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.SourceLog.Batch;
@@ -365,7 +365,7 @@ class LongLinkTest {
                     assertThat(healthy).as("after %d s", second).allMatch(p -> end("t0", p) >= logs.get(p).end - 1);
                 }
             }
-            assertThat(world.operator.status("t0", 0).errorMessage()).contains(Stall.LOG_BLOCKED.text());
+            assertThat(world.operator.status("t0", 0).notes()).contains(StatusCode.STALL_LOG_BLOCKED.of());
             world.world.node(1).data().repair();
             world.awaitEqual();
             assertBudgetIsReturned();

@@ -1,0 +1,32 @@
+package io.kagami.protocol.status;
+
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The status of a mirror as a whole.
+ *
+ * @param source the state of the connection to the source
+ * @param notes stalls, and whatever else limits mirroring
+ * @param held the config differences, while any change is held
+ */
+public record MirrorHealth(Notice source, List<Notice> notes, List<Notice> held) {
+    public boolean isConnected() {
+        return source.is(StatusCode.CONNECTED);
+    }
+
+    public boolean isHealthy() {
+        return isConnected() && notes.isEmpty() && held.isEmpty();
+    }
+
+    /** The sentences on everything but the connection. */
+    public Stream<String> remarks() {
+        return Stream.concat(notes.stream().map(Notice::text), held.stream().map(SyncNotes::differs));
+    }
+
+    /** The field {@code sourceStatus}. Earlier releases of the CLI parse its beginning. */
+    public String text() {
+        return Stream.concat(Stream.of(source.text()), remarks()).collect(Collectors.joining("; "));
+    }
+}

@@ -1,0 +1,76 @@
+package io.kagami.protocol.status;
+
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * One fact about a mirror: a source state, stall, failure, difference or finding. {@link StatusCode#of} creates it.
+ *
+ * @param code the name of a {@link StatusCode}, possibly one of a later release
+ */
+public record Notice(String code, Map<String, String> values) {
+    /** The optional value that names the reporting node. */
+    public static final String NODE = "node";
+    /** The optional value that lists the topics or partitions concerned. */
+    public static final String SUBJECTS = "subjects";
+    /** The optional value that counts the attempts after which a failure became permanent. */
+    public static final String ATTEMPTS = "attempts";
+
+    private static final int VALUES_MAX = 16;
+    private static final int CHARACTERS_MAX = 8_000;
+
+    public Notice {
+        Map<String, String> bounded = new TreeMap<>();
+        values.forEach((name, value) -> {
+            if (value != null && bounded.size() < VALUES_MAX) {
+                bounded.put(name, value.substring(0, Math.min(value.length(), CHARACTERS_MAX)));
+            }
+        });
+        values = Collections.unmodifiableMap(bounded);
+    }
+
+    /** Transforms each value. */
+    public Notice map(Function<String, String> change) {
+        Map<String, String> changed = new TreeMap<>(values);
+        changed.replaceAll((name, value) -> change.apply(value));
+        return new Notice(code, changed);
+    }
+
+    /** Sets an optional value; null removes it. */
+    public Notice with(String name, Object value) {
+        Map<String, String> changed = new TreeMap<>(values);
+        changed.put(name, value == null ? null : value.toString());
+        return new Notice(code, changed);
+    }
+
+    public boolean is(StatusCode other) {
+        return code.equals(other.name());
+    }
+
+    /** The sentence for the cause. An unknown code is shown with its values. */
+    public String cause() {
+        return StatusCode.named(code)
+                .map(known ->
+                        "<node {node}: ><{subjects}: >" + known.template() + "< (gave up after {attempts} attempts)>")
+                .map(template -> Template.fill(template, values))
+                .orElseGet(() -> code + " " + values);
+    }
+
+    public Optional<Remedy> remedy() {
+        return StatusCode.named(code).map(StatusCode::remedy);
+    }
+
+    /** The cause, followed by the remedy if there is one. */
+    public String text() {
+        return cause() + remedy().map(remedy -> ". " + remedy.text(values)).orElse("");
+    }
+
+    public static String join(Collection<Notice> notices) {
+        return notices.stream().map(Notice::text).collect(Collectors.joining("; "));
+    }
+}

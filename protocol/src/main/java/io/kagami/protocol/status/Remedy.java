@@ -1,0 +1,99 @@
+package io.kagami.protocol.status;
+
+import java.util.Map;
+
+/** The catalogue of remedies. Their names are published, and their sentences take the values of the {@link Notice}. */
+public enum Remedy {
+    /** For a failure without a remedy of its own, which includes one without a known code. It removes no record. */
+    RECOVER("Fix the cause, then use --recover", "--recover"),
+    FOLLOW_SOURCE(
+            "Use --recover --truncate-local to truncate them, which saves them to salvage files with salvage=true, or fail over to keep them",
+            "--recover --truncate-local"),
+    REWIND_LOG("Use --recover --truncate-local to copy those offsets again", "--recover --truncate-local"),
+    TRUNCATE_LOCAL("Use --truncate-local to truncate them", "--recover --truncate-local"),
+    FROM_SCRATCH(
+            "Use --from-scratch to truncate them and mirror the partition again; in a failback, check cluster.id first",
+            "--recover --from-scratch"),
+    STOP_TOPIC("Use --stop to make it a regular, writable topic", "--stop"),
+    REPLACE_TOPIC(
+            "The destination keeps its records; to mirror the new topic, stop and delete the destination topic, then start it again",
+            "--stop"),
+    CORRECT_ADDRESS(
+            "Correct DNS or bootstrap.servers and use --recover, or create a new mirror for a new cluster",
+            "--recover"),
+    COMPARE_AGAIN("Use --recover to compare the logs by their current epochs", "--recover"),
+    ACCEPT_EPOCH("Use --recover to accept it", "--recover"),
+    STOP_REVERSE_MIRROR("Stop the topic in that mirror first", "--recover"),
+    BREAK_LOOP("Stop one of these mirrors first", "--recover"),
+    ALLOW_READ("Add a READ ACL for the mirror's principal", "--recover"),
+    CHECK_LOG("See the server log", "--recover"),
+    CHECK_SOURCE_LOG("See the source broker's log; the fetch is retried until it succeeds", "--recover"),
+    QUARANTINE(
+            "Move the source's leader to a healthy replica, or set bad.batch.policy=quarantine to save the batch to a file and skip it",
+            "--recover"),
+    RAISE_FETCH_LIMIT("Raise mirror.fetch.hard.max.bytes and restart the broker", "--recover"),
+    ACCEPT_GAP("To continue at the source's log start offset, run kagami configs --alter --entity-type cluster-mirrors"
+            + " --entity-name {mirror} --add-config retention.gap.policy=continue and then recover the topic"),
+    DELETE_KEPT_RECORDS(
+            "To delete them and continue at the source's log start offset, run kagami mirrors --recover --mirror {mirror} --topics {topic} --truncate-local"),
+    UNSUPPORTED_SOURCE("A source that changes batch boundaries between fetches cannot be mirrored"),
+    REPLACE_MIRROR("Delete the mirror and create it with the address of the source"),
+    DESCRIBE_FAILED("See --describe --failed"),
+    CHECK_DISK("Check whether its disk is full or hangs"),
+    CHECK_ISR("Check the ISR and min.insync.replicas"),
+    CHECK_READINESS("/health/ready names the nodes or disks that it waits for"),
+    RECOPY("Use --recover --recopy to copy it again"),
+    EXCLUDE_TOPICS("To exclude such topics, set topics.exclude={patterns}"),
+    ALLOW_DESCRIBE_CONFIGS("Add an ACL that allows the mirror's principal DESCRIBE_CONFIGS on the topic"),
+    ALLOW_DESCRIBE_CLUSTER("Allow the mirror's principal DESCRIBE on the source cluster, or set acls.exclude=*"),
+    ALLOW_DESCRIBE_GROUPS(
+            "If it has groups, allow the mirror's principal DESCRIBE on them, or their offsets are not synced"),
+    SET_CONFIGS("Set the intended values with kafka-configs"),
+    SET_AUTHORIZER("Set authorizer.class.name"),
+    INCLUDE_ACLS("Select them with acls.include and acls.exclude"),
+    EXCLUDE_ACLS("Leave them out with acls.exclude"),
+    CHECK_SOURCE_DEFAULT("Check that the source also sets allow.everyone.if.no.acl.found"),
+    CHECK_SUPER_USERS("Check that they are also the source's"),
+    UNLOCK_TOPICS("Repair the sync, or delete each topic's DENY for User:* with kagami acls"),
+    CREATE_CREDENTIALS("Create them with kafka-configs"),
+    START_OR_EXCLUDE("Use --start to mirror them again, or --exclude if they have moved"),
+    READ_LEDGER("Run kagami ledger< --mirror {mirror}>"),
+    RESTORE_REPLICAS("{steps}"),
+    FREE_DISKS("Free the full disks"),
+    ADD_REPLICAS("Add replicas with kafka-reassign-partitions.sh, and raise default.replication.factor for new topics"),
+    ADD_DISK_SPACE("Add disk space, mirror fewer topics, or set a later start position");
+
+    private final String template;
+    private final String options;
+
+    Remedy(String template) {
+        this(template, null);
+    }
+
+    Remedy(String template, String options) {
+        this.template = template;
+        this.options = options;
+    }
+
+    String template() {
+        return template;
+    }
+
+    public String text(Map<String, String> values) {
+        return Template.fill(template, values);
+    }
+
+    /** The command for a topic with a failed partition; empty if there is none. */
+    public String command(String mirror, String topic) {
+        if (options == null) {
+            return "";
+        }
+        return "kagami mirrors " + options + " --mirror " + mirror + " --topics " + onlyMatching(topic);
+    }
+
+    /** {@code --topics} takes patterns, and a remedy that stops or truncates must not select another topic. */
+    private static String onlyMatching(String topic) {
+        String pattern = topic.equalsIgnoreCase("all") ? "(" + topic + ")" : topic.replace(".", "\\.");
+        return pattern.equals(topic) ? topic : "'" + pattern + "'";
+    }
+}

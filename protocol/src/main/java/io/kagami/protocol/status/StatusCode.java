@@ -1,0 +1,347 @@
+package io.kagami.protocol.status;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The catalogue of causes, each with its {@link Template} and remedy. The names of codes and values are stored and published; only the wording may change. */
+public enum StatusCode {
+    // Source states
+    CONNECTED("connected"),
+    CONNECTING("connecting"),
+    SOURCE_UNREACHABLE("no connection to the source since {since}: {reason}"),
+    WRONG_CLUSTER(
+            "the source cluster id is {clusterId}, but this mirror is pinned to {pinnedId}", Remedy.CORRECT_ADDRESS),
+    SOURCE_IS_DESTINATION(
+            "the source is the destination cluster itself (ID {clusterId}), and a cluster cannot mirror itself",
+            Remedy.REPLACE_MIRROR),
+
+    // Partition failures
+    LOGS_DIVERGE(
+            "the logs diverge: {evidence}; the destination log ends at {endOffset} in epoch {epoch}; aligning them"
+                    + " would truncate {offsets} offsets, [{startOffset}, {endOffset}); nothing was truncated because {config} is false",
+            Remedy.FOLLOW_SOURCE),
+    EMPTY_LOG_DIVERGES(
+            "the logs diverge: {evidence}; the destination log is empty at offset {endOffset}; aligning them would"
+                    + " move it back by {offsets} offsets, [{startOffset}, {endOffset}); it was not moved because {config} is false",
+            Remedy.REWIND_LOG),
+    DIVERGENCE_NOT_LOCATED("the logs diverge at an unknown offset: {reason}"),
+    DIVERGENCE_NOT_CONFIRMED("{evidence}, but no record differs"),
+    TAIL_DIFFERS("the last destination records differ from the source's at the same offsets"),
+    LOCAL_RECORDS(
+            "{offsets} destination offsets, [{startOffset}, {endOffset}), are not on the source; nothing was truncated",
+            Remedy.TRUNCATE_LOCAL),
+    NO_ALIGNMENT_POSITION(
+            "no alignment position: the {offsets} destination offsets, [{startOffset}, {endOffset}), have no known common history with the source; nothing was truncated",
+            Remedy.FROM_SCRATCH),
+    ALIGNMENT_FAILED("alignment: {reason}"),
+    OFFSET_OUT_OF_RANGE("offset {offset} is out of range on the source, whose log start offset is {sourceStartOffset}"),
+    TOPIC_DELETED("the topic was deleted on the source; the destination keeps its records", Remedy.STOP_TOPIC),
+    TOPIC_RECREATED(
+            "the topic was recreated on the source: its ID is {topicId}, was {previousId}; nothing was truncated",
+            Remedy.REPLACE_TOPIC),
+    SOURCE_OFFSET_DECREASED(
+            "the topic was recreated on the source: its {bound} offset decreased from {previous} to {offset} in leader epoch {epoch}",
+            Remedy.REPLACE_TOPIC),
+    PARTITIONS_REMOVED("the topic has {source} partitions on the source and {destination} on the destination"),
+    RETENTION_GAP_HALTED(gap("; retention.gap.policy is halt"), Remedy.ACCEPT_GAP),
+    RETENTION_GAP_KEPT(
+            gap(
+                    "; continuing would delete {offsets} destination offsets, [{startOffset}, {endOffset}), which are kept because {reason}"),
+            Remedy.DELETE_KEPT_RECORDS),
+    REVERSE_MIRROR(
+            "the reverse mirror is not stopped: the source mirrors topic {topic} from this cluster (mirror {mirror} on the source, path {path}); nothing was truncated",
+            Remedy.STOP_REVERSE_MIRROR),
+    MIRROR_LOOP(
+            "mirroring topic {topic} would create a loop: its records on the source come from this cluster (path {path}); nothing was truncated",
+            Remedy.BREAK_LOOP),
+    EPOCH_DECREASED(
+            "the source leader epoch decreased from {previous} to {epoch}, which can happen after a restore from backup; mirroring is halted",
+            Remedy.COMPARE_AGAIN),
+    EPOCH_JUMPED(
+            "source leader epoch jumped to {epoch} while the destination's is {destination}; a jump of more than {limit} is treated as an error",
+            Remedy.ACCEPT_EPOCH),
+    EPOCH_TOO_HIGH("source leader epoch {epoch} exceeds the supported maximum of {limit}"),
+    EPOCH_UNKNOWN("the source has no end offset for leader epoch {epoch} of the last destination batch"),
+    EPOCH_OUT_OF_ORDER("the source sent leader epoch {epoch} at offset {offset} after epoch {previous}"),
+    EPOCH_BUMP_FAILED("bumping the leader epoch failed: {reason}"),
+    CORRUPT_BATCH("invalid data from the source: {reason}", Remedy.QUARANTINE),
+    BATCH_TOO_LOW(
+            "the source responded to a fetch from offset {offset} with batches that end at {endOffset}",
+            Remedy.QUARANTINE),
+    BATCH_TOO_HIGH(
+            "the source sent a batch at offset {offset}, at or above its high watermark {highWatermark}",
+            Remedy.QUARANTINE),
+    BATCH_OVERLAPS(
+            "the source responded to a fetch from offset {offset} with a batch that begins at {baseOffset} and overlaps mirrored records",
+            Remedy.UNSUPPORTED_SOURCE),
+    BATCH_END_UNKNOWN("{fault}; the batch cannot be quarantined because its end cannot be determined"),
+    QUARANTINE_FAILED("{fault}; the batch could not be quarantined: {reason}"),
+    READ_DENIED("the source denies READ on topic {topic}", Remedy.ALLOW_READ),
+    FETCH_FAILED("the source responded to a fetch with {error}"),
+    SOURCE_OUTAGE("the source responded to a fetch with {error}", Remedy.CHECK_SOURCE_LOG),
+    FETCH_TOO_LARGE("the fetch response for this partition alone is too large: {reason}", Remedy.RAISE_FETCH_LIMIT),
+    FETCH_UNSUPPORTED("source broker {broker} supports Fetch up to version {version}; at least {minimum} is required"),
+    LOG_OFFLINE("the destination log is offline", Remedy.CHECK_LOG),
+    APPEND_FAILED("the append to the destination log at offset {offset} failed: {reason}"),
+    LOG_RESET_FAILED("the destination log cannot be reset to offset {offset}: {reason}"),
+    TRUNCATION_FAILED("removing destination records failed: {reason}"),
+    TRUNCATION_POSTPONED("nothing was truncated because {reason}"),
+    LEDGER_WRITE_FAILED("{loss}; the ledger cannot be written: {reason}"),
+    RECOPYING("the partition is being recopied at an operator's request"),
+    FAILED_BEFORE_PAUSE("the partition had failed before it was paused"),
+    STOP_STATE_LOST(
+            "the stored state of this stop was lost, as after an unclean election in __mirror_state; the partition was already writable"),
+    UNCLASSIFIED("{text}"),
+
+    // Stalls
+    STALL_FAILED(stall("the partition has failed"), Remedy.DESCRIBE_FAILED),
+    STALL_LOG_OFFLINE(stall("the destination log is offline"), Remedy.CHECK_LOG),
+    STALL_LOG_BLOCKED(stall("writes to the destination log directory do not complete"), Remedy.CHECK_DISK),
+    STALL_SOURCE_UNREACHABLE(stall("the source leader does not respond")),
+    STALL_ALIGNMENT(stall("the log is not aligned with the source yet")),
+    STALL_PRIORITY(stall("the partition is waiting for priority.topics to catch up")),
+    STALL_NOT_FETCHING(stall("no source leader accepts fetch requests for the partition")),
+    STALL_THROTTLED(stall("a source quota or a mirror throttle delays fetch requests")),
+    STALL_LINK_BUSY(stall("the backlogs of other partitions fill the link to the source")),
+    STALL_REPLICATION(stall("the followers have not replicated the fetched records"), Remedy.CHECK_ISR),
+    STALL_NO_DATA(stall("the source returns no usable records for the partition")),
+    STALL_NO_LEADER(stall("the destination partition has no leader"), Remedy.CHECK_READINESS),
+
+    // Notes on a mirror or a partition
+    LEADER_ONLY_FETCH(
+            "the source names a preferred read replica, so Fetch version {version} is used to read from its leaders"),
+    BROKER_UNREACHABLE("<source broker {broker} cannot be reached at its advertised address: >{reason}"),
+    BROKER_NOT_RESPONDING("source broker {broker} has not responded since {since}: {reason}"),
+    MISSING_ACL("missing ACL: allow the mirror's principal {operation} on {resourceType} {names}< at {source}>"),
+    MIRROR_THROTTLE("throttled by throttle.rate or mirror.replication.throttled.rate"),
+    SOURCE_QUOTA("throttled by a source quota"),
+    DISK_FULL("{disks}"),
+    NO_SPACE("takes no records, because a disk is full"),
+    NOT_MIRRORING("not mirroring< {partitions}>: the destination log is offline", Remedy.CHECK_LOG),
+    STATE_UNKNOWN("<the state of {partitions} is unknown: >{reason}"),
+    STATE_NOT_LOADED("partition states cannot be loaded: {reason}"),
+    STATE_NOT_STORED("the partition state {state} cannot be stored; retrying every second: {reason}"),
+    WAITING("{reason}"),
+    RETENTION_GAP(gap("")),
+    COMPACTION_GAP(
+            "the partition may contain deleted keys because it was not fetched for longer than delete.retention.ms",
+            Remedy.RECOPY),
+    LEDGER_UNREADABLE("the loss ledger cannot be read, so its entries may be missing here: {reason}"),
+    OVERRIDE_REFUSED("topic {topic}: override {config}={value} was not synced: {reason}"),
+    TOPICS_EXCLUDED(
+            "paused because topics.exclude matches: {topics}; these topics stay read-only until they are stopped"),
+    VENDOR_TOPICS("named like a vendor's internal topic", Remedy.EXCLUDE_TOPICS),
+    TOPIC_NAMES_TAKEN("not mirrored because destination topics outside this mirror have the same names: {topics}"),
+    TOPICS_NOT_MIRRORED("not mirrored, or only partially: {topics}"),
+    LISTING_FAILED("topics.include finds only exact names: {reason}"),
+    NO_TOPIC_VISIBLE(
+            "topics.include matches no topic at {source}; topics without a DESCRIBE or READ ACL for the mirror's principal are not listed"),
+
+    // Config sync
+    CONFIG_DIFFERS(config("{config} is {source} on the source and {destination} on the destination")),
+    CONFIG_EXCLUDED(config(
+            "{config} is {source} on the source and {destination} on the destination (topic.properties.exclude)")),
+    CONFIG_REFUSED(config("{config}={source} on the source is not synced: {reason}")),
+    CONFIG_HELD(
+            config("held until kagami mirrors --recover --mirror {mirror} --topics {topic} --accept-config: {change}")),
+    CONFIG_NOT_APPLIED(config("held and not applied: {change}")),
+    CONFIGS_DENIED(
+            config("the source's topic configs cannot be read (TOPIC_AUTHORIZATION_FAILED)"),
+            Remedy.ALLOW_DESCRIBE_CONFIGS),
+    CONFIGS_WERE_DENIED(config("the source's topic configs cannot be read (TOPIC_AUTHORIZATION_FAILED)")),
+    CONFIGS_NOT_READ(config("the source's topic configs were not read since the broker started")),
+    PLACEHOLDERS(config("the destination has the placeholders {configs}")),
+    PLACEHOLDERS_REMAIN(config("the destination has the placeholders {configs}"), Remedy.SET_CONFIGS),
+    MORE_CONFIGS("{count} more configs; --stop --dry-run lists them by topic"),
+
+    // Group sync
+    GROUPS_SYNCED(
+            "{groups} source groups have offsets for these topics; {offsets} offsets were committed in the last sync"),
+    GROUPS_SKIPPED("groups skipped because a member on the destination subscribes to the topic: {groups}"),
+    GROUPS_AHEAD("groups ahead of the source: {groups}"),
+    GROUPS_BEHIND("groups behind the source: {groups}"),
+    GROUPS_CLAMPED("groups whose source offset was beyond the mirrored records: {groups}"),
+    GROUPS_LEFT_OUT(
+            "groups that would skip records, because their source offset is before the start position: {groups}"),
+    GROUPS_GONE("groups gone from the source, whose offsets are kept: {groups}"),
+    GROUPS_DESTINATION_ONLY("groups with no known offset on the source: {groups}"),
+    GROUPS_DENIED("groups not synced because of a missing ACL: {groups}"),
+    SHARE_GROUPS("share groups are not synced: {groups}"),
+    OFFSETS_UNKNOWN("the destination's committed offsets are not known: {reason}"),
+    OFFSETS_OUTDATED("group offsets may be out of date: their last sync failed"),
+    OFFSETS_NOT_SYNCED(
+            "group offsets may be out of date: they were not synced since the topic or the broker was started"),
+    OFFSETS_NOT_CLAMPED("group offsets may be out of range: {reason}"),
+
+    // ACL sync
+    ACLS_SYNCED("synced ACLs: {count}"),
+    ACL_SYNC_OFF("acls.include and acls.exclude select no ACL"),
+    NO_SOURCE_AUTHORIZER("the source has no authorizer"),
+    NO_AUTHORIZER("the destination has no authorizer"),
+    ACLS_NOT_ENFORCED(
+            "{evidence}, but the destination has no authorizer, so every client has full access to it",
+            Remedy.SET_AUTHORIZER),
+    UNKNOWN_ACLS("ACLs skipped for an unknown resource type, pattern type, operation or permission: {count}"),
+    MISSING_DENIES(
+            "the source denies what the destination allows, because these DENYs are not synced: {acls}",
+            Remedy.INCLUDE_ACLS),
+    UNPROTECTED_RESOURCES(
+            "everyone may use these resources, because none of their ACLs is synced and allow.everyone.if.no.acl.found is true: {resources}"),
+    DENIED_SUPER_USERS("the source denies principals that are in the destination's super.users: {acls}"),
+    STALE_ACLS(
+            "ACLs deleted on the source are kept, because of the ACL filters, or a topic that is writable or no longer on the source: {acls}"),
+    EXTRA_ALLOWS("only the destination has these ALLOWs, and they grant more than the source's ACLs: {acls}"),
+    EXTRA_DENIES("only the destination has {acls}"),
+    WIDE_ALLOWS("synced ALLOWs also open topics that are not from this source: {acls}", Remedy.EXCLUDE_ACLS),
+    CIDR_ALLOWS("these ALLOWs are skipped, because the source does not match CIDR ranges: {acls}"),
+    OPEN_RESOURCES("resources without ACLs are open to everyone: {resources}", Remedy.CHECK_SOURCE_DEFAULT),
+    SUPER_USERS("no ACL restricts the destination's super.users: {principals}", Remedy.CHECK_SUPER_USERS),
+    TOPICS_LOCKED(
+            "only super users can use these topics, because their ACLs were never synced: {topics}",
+            Remedy.UNLOCK_TOPICS),
+    MISSING_CREDENTIALS(
+            "SCRAM credentials exist on the source only and cannot be mirrored: {principals}",
+            Remedy.CREATE_CREDENTIALS),
+    CREDENTIALS_UNKNOWN("the source's SCRAM users cannot be listed: {reason}"),
+
+    // Findings of a plan
+    SOURCE_UNUSABLE("the source at {source} cannot be used: {reason}"),
+    MIRROR_CONFIG("{warning}"),
+    TOPIC_REFUSED("{reason}"),
+    TOPIC_PREVIEW("{result}"),
+    TOPIC_DENIED("allow the mirror's principal {operations} on the topic"),
+    NOTHING_TO_MIRROR("no source topic would be mirrored"),
+    READ_NOT_CHECKED(
+            "READ ACLs were not checked: the source did not report the principal's operations, which needs Kafka 2.3"),
+    CONFIGS_WOULD_NOT_SYNC("its configs would not be synced", Remedy.ALLOW_DESCRIBE_CONFIGS),
+    CONFIGS_NOT_RETURNED("the source did not return its configs"),
+    CONFIG_WOULD_BE_HELD("would be held until --recover --accept-config: {change}"),
+    ACLS_WOULD_NOT_SYNC(
+            "ACLs would not be synced, and only super users could use the topics", Remedy.ALLOW_DESCRIBE_CLUSTER),
+    ACLS_NOT_LISTED("the source's ACLs cannot be listed: {reason}"),
+    NO_TOPIC_LISTED(
+            "the source lists no topic; if it has topics, the mirror's principal lacks READ and DESCRIBE_CONFIGS ACLs on them"),
+    NO_GROUP_LISTED("the source lists no group", Remedy.ALLOW_DESCRIBE_GROUPS),
+    FILTER_NOT_CHECKED("{config} could not be checked against the source"),
+    PATTERN_UNMATCHED("{config}: {pattern} matches no {subject}<; did you mean {regex}?>"),
+    PATTERN_QUOTED("{config}: {pattern} matches no {subject}; its quotes are part of the pattern"),
+    PATTERN_GLOB("{config}: {pattern} looks like a glob, but is read as a regular expression; did you mean {regex}?"),
+    SIZE_UNKNOWN("the size of the source topics is unknown: {reason}"),
+    FREE_SPACE_UNKNOWN("the destination's free disk space is unknown: {reason}"),
+    DISK_TOO_SMALL("broker {broker} has {free} free and would receive {estimate}", Remedy.ADD_DISK_SPACE),
+
+    // Findings of a check
+    SOURCE_TIMED_OUT("the source did not respond within {seconds} s"),
+    TOPICS_UNREADABLE("the source's topics cannot be read: {reason}"),
+    NO_ACTIVE_TOPIC("no topic is being mirrored"),
+    TOPIC_IS_NEW("it is new on the source, and is started at the next metadata refresh"),
+    TOPIC_NAME_TAKEN("a destination topic outside this mirror has the same name"),
+    TOPIC_NOT_STARTED("mirroring could not be started: {reason}"),
+    TOPICS_STOPPED("stopped, so the lag does not cover newer records on the source", Remedy.START_OR_EXCLUDE),
+    PARTITIONS_NOT_ADDED("increasing the partition count to {count} failed: {reason}"),
+    PARTITION_COUNT("the source has {source} partitions, the destination {destination}"),
+    PARTITION_STATE("{state}< ({details})>"),
+    LAG_UNKNOWN("the lag is unknown, because the source has not confirmed its end offset<; {stall}>"),
+    NOT_CAUGHT_UP("the mirror has not caught up yet<; {stall}>"),
+    LAG_TOO_HIGH("the lag is above --max-lag<; {stall}>"),
+    SYNC_FAILED("the last sync failed: {reason}"),
+    SYNC_PENDING("the sync of {sync} has not completed yet"),
+    LEDGER_ENTRIES("the loss ledger has {count} {kind}", Remedy.READ_LEDGER),
+    QUORUM_UNAVAILABLE("{reason}"),
+    QUORUM_AT_RISK("{reason}"),
+    BELOW_MIN_ISR("the ISR is below min.insync.replicas, so a failover would wait", Remedy.RESTORE_REPLICAS),
+    ISR_DISKS_FULL("the ISR is below min.insync.replicas, so a failover would wait", Remedy.FREE_DISKS),
+    UNDER_REPLICATED("under-replicated"),
+    NO_SPARE_REPLICA(
+            "the replication factor is not above min.insync.replicas, so the loss of one node can block a failover",
+            Remedy.ADD_REPLICAS),
+    REPLICAS_FULL("too few replicas have room for records: {disks}"),
+    DISK_HUNG("{disk}"),
+    CHECK_UNFINISHED("the check did not finish on node {nodeId}"),
+
+    // Findings of a verification
+    NO_TOPIC_SELECTED("no topic of the mirror is selected"),
+    NO_RECORD_SELECTED("no mirrored record lies in the selected offsets"),
+    NO_SUCH_PARTITION("partition {partition} is not among the partitions that can be compared"),
+    TOPIC_NOT_SERVED("the source does not serve the topic: {error}"),
+    SOURCE_END_UNKNOWN("the source's end offset is unknown: {reason}"),
+    STOP_OFFSET_UNKNOWN("the offset at which it failed over is unknown"),
+    FAILED_OVER("failed over, so group offsets, configs and records after the failover were not compared"),
+    ACLS_NOT_COMPARED("ACLs were not compared, because acls.include and acls.exclude select none"),
+    GROUPS_FILTERED("only the groups that groups.include and groups.exclude select were compared"),
+    RECORDS_DIFFER("partition {partition}< on broker {broker}> first differs at offset {offset}: {reason}"),
+    RECORDS_NOT_COMPARED("partition {partition}< on broker {broker}> from offset {offset}: {reason}"),
+    OFFSETS_NOT_MIRRORED("{count} source offsets were not mirrored when the verification began"),
+    OFFSETS_BELOW_START("{count} source offsets are below the destination's log start offset"),
+    OFFSETS_DELETED("{count} offsets were already deleted on the source or on a replica"),
+    OFFSET_NOT_REACHED(
+            "partition {partition} has not reached offset {offset}, where the source ended before the mirror started"),
+    RECORDS_UNDECIDED(
+            "{count} records exist on only one side, and records beyond the compared ones may have replaced them"),
+    BATCHES_COMPACTED(
+            "{count} batches are compacted differently, so only the records that both sides have were compared"),
+    TOMBSTONES_MISSED(
+            "partition {partition} may have missed tombstones from offset {offset} on, so keys that the source has deleted may still exist",
+            Remedy.RECOPY),
+    LOSSES_RECORDED("the loss ledger has entries for these partitions ({kinds})", Remedy.READ_LEDGER),
+    LOSSES_UNKNOWN("{reason}");
+
+    private static final Map<String, StatusCode> BY_NAME =
+            Stream.of(values()).collect(Collectors.toMap(Enum::name, code -> code));
+
+    private final String template;
+    private final Remedy remedy;
+
+    StatusCode(String template) {
+        this(template, null);
+    }
+
+    StatusCode(String template, Remedy remedy) {
+        this.template = template;
+        this.remedy = remedy;
+    }
+
+    private static String gap(String consequence) {
+        return "the source deleted offsets {firstOffset} to {lastOffset} before they were mirrored" + consequence;
+    }
+
+    private static String stall(String reason) {
+        return "no progress< in {partitions}>: " + reason + "< ({detail})>";
+    }
+
+    private static String config(String difference) {
+        return "<topic {topics}: >" + difference;
+    }
+
+    static Optional<StatusCode> named(String code) {
+        return Optional.ofNullable(BY_NAME.get(code));
+    }
+
+    String template() {
+        return template;
+    }
+
+    /** Null if there is no specific one. */
+    Remedy remedy() {
+        return remedy;
+    }
+
+    List<String> valueNames() {
+        return Template.names(template + (remedy == null ? "" : remedy.template()));
+    }
+
+    /** @param values those that are not optional, in the order in which the cause and then the remedy first use them */
+    public Notice of(Object... values) {
+        List<String> names = valueNames();
+        assert values.length == names.size() : this + " takes " + names;
+        Map<String, String> named = new HashMap<>();
+        for (int i = 0; i < Math.min(values.length, names.size()); i++) {
+            named.put(names.get(i), String.valueOf(values[i]));
+        }
+        return new Notice(name(), named);
+    }
+}

@@ -1,0 +1,34 @@
+package io.kagami.protocol.status;
+
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Fills in sentences. {@code {name}} stands for a value, and a part in angle brackets is omitted unless its value is present. */
+final class Template {
+    private static final Pattern SLOT = Pattern.compile("\\{(\\w+)}|<([^{]*)\\{(\\w+)}([^>]*)>");
+
+    private Template() {}
+
+    /** The values that are not optional, in order of their first use. */
+    static List<String> names(String template) {
+        return SLOT.matcher(template)
+                .results()
+                .map(slot -> slot.group(1))
+                .filter(name -> name != null)
+                .distinct()
+                .toList();
+    }
+
+    /** Takes one pass, so a value is never read as a template. */
+    static String fill(String template, Map<String, String> values) {
+        return SLOT.matcher(template).replaceAll(slot -> {
+            if (slot.group(1) != null) {
+                return Matcher.quoteReplacement(values.getOrDefault(slot.group(1), "?"));
+            }
+            String value = values.get(slot.group(3));
+            return value == null ? "" : Matcher.quoteReplacement(slot.group(2) + value + slot.group(4));
+        });
+    }
+}

@@ -1,0 +1,67 @@
+package io.kagami.protocol.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class NoticeTest {
+    @Test
+    void theTextIsOneSentenceForTheCauseAndOneForTheRemedy() {
+        Notice denied = StatusCode.READ_DENIED.of("orders");
+
+        assertThat(denied).isEqualTo(new Notice("READ_DENIED", Map.of("topic", "orders")));
+        assertThat(denied.remedy()).contains(Remedy.ALLOW_READ);
+        assertThat(denied.with(Notice.NODE, 2).with(Notice.ATTEMPTS, 3).text())
+                .isEqualTo("node 2: the source denies READ on topic orders (gave up after 3 attempts)."
+                        + " Add a READ ACL for the mirror's principal");
+    }
+
+    @Test
+    void aValueIsNeverReadAsATemplate() {
+        String value = "{b} <{b}> $1 \\";
+
+        assertThat(Template.fill("{a}|<({a})>|< {absent}>|{absent}", Map.of("a", value, "b", "B")))
+                .isEqualTo(value + "|(" + value + ")||?");
+    }
+
+    @Test
+    void aCodeOfALaterReleaseIsShownWithItsValuesAndHasNoRemedy() {
+        Notice later = new Notice("LATER", Map.of("offset", "7", "node", "2"));
+
+        assertThat(later.text()).isEqualTo("LATER {node=2, offset=7}");
+        assertThat(later.remedy()).isEmpty();
+    }
+
+    @Test
+    void valuesAreBounded() {
+        Map<String, String> values = new HashMap<>();
+        for (int i = 0; i < 100; i++) {
+            values.put("v" + i, "x".repeat(10_000));
+        }
+
+        assertThat(new Notice("LATER", values).values().values()).hasSize(16).containsOnly("x".repeat(8_000));
+    }
+
+    @Test
+    void theTextFieldsKeepThePrefixesThatTheReleasedCliParses() {
+        List<Notice> a = List.of(StatusCode.UNCLASSIFIED.of("a"));
+        List<Notice> b = List.of(StatusCode.UNCLASSIFIED.of("b"));
+
+        assertThat(new MirrorHealth(StatusCode.CONNECTING.of(), List.of(), List.of()).text())
+                .isEqualTo("connecting");
+        assertThat(new MirrorHealth(StatusCode.CONNECTED.of(), List.of(), List.of()).text())
+                .isEqualTo("connected");
+        assertThat(new MirrorHealth(StatusCode.CONNECTED.of(), a, b).text()).isEqualTo("connected; a; differs: b");
+        assertThat(new SyncNotes(a, b, a).texts()).containsExactly("a", "differs: b", "warning: a");
+    }
+
+    @Test
+    void aRemedySelectsOnlyItsTopic() {
+        assertThat(Remedy.RECOVER.command("m", "t")).isEqualTo("kagami mirrors --recover --mirror m --topics t");
+        assertThat(Remedy.RECOVER.command("m", "pay.eu")).endsWith("--topics 'pay\\.eu'");
+        assertThat(Remedy.RECOVER.command("m", "all")).endsWith("--topics '(all)'");
+    }
+}
