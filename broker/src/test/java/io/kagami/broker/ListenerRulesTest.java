@@ -17,7 +17,6 @@ import io.kagami.protocol.PrivateMessages;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -60,10 +59,7 @@ class ListenerRulesTest {
 
     @BeforeEach
     void start(@TempDir Path dir) throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        int port = TestPorts.reserve(1).get(0);
         List<String> lines = List.of(
                 "log.dirs=" + dir,
                 "listeners=APPS://127.0.0.1:0,BROKERS://127.0.0.1:0,CONTROLLER://127.0.0.1:" + port,

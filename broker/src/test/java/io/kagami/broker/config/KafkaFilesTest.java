@@ -7,6 +7,7 @@ import io.kagami.broker.Broker;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.BrokerConfig.HostPort;
 import io.kagami.broker.ConfigFault;
+import io.kagami.broker.TestPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -53,12 +54,6 @@ class KafkaFilesTest {
         return Admin.create(Map.of(
                 "bootstrap.servers",
                 "127.0.0.1:" + broker.addresses().get(listener).getPort()));
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 
     @Test
@@ -172,7 +167,7 @@ class KafkaFilesTest {
     @Test
     void aSeparateControllerIsFoundedOnceAndServesABrokerWithoutAControllerListener()
             throws IOException, InterruptedException, ExecutionException {
-        String address = "127.0.0.1:" + freePort();
+        String address = "127.0.0.1:" + TestPorts.reserve(1).get(0);
         String quorum = "controller.listener.names=CONTROLLER\ncontroller.quorum.bootstrap.servers=" + address;
         String[] controller = {"process.roles=controller", "node.id=7", "listeners=CONTROLLER://" + address, quorum};
         String voters = "controller.quorum.voters=7@" + address;

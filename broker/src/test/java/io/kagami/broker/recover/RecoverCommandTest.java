@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.broker.Broker;
 import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.TestPorts;
 import io.kagami.broker.command.StorageTool;
 import io.kagami.broker.core.cluster.ClusterRecordCodec;
 import io.kagami.broker.core.cluster.PartitionId;
@@ -31,8 +32,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -79,14 +78,7 @@ class RecoverCommandTest {
 
     @BeforeEach
     void writeConfigs() throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        for (int i = 0; i < 2 * NODES; i++) {
-            sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-            ports.add(sockets.get(i).getLocalPort());
-        }
-        for (ServerSocket socket : sockets) {
-            socket.close();
-        }
+        ports.addAll(TestPorts.reserve(2 * NODES));
         List<String> voters = IntStream.rangeClosed(1, NODES)
                 .mapToObj(id -> id + "@" + controller(id))
                 .toList();
