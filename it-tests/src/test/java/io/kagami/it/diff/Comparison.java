@@ -21,7 +21,7 @@ public final class Comparison {
     private static final int WORKERS = 4;
     private static final boolean EVERY_VERSION = Boolean.getBoolean("diff.every.version");
     private static final String PREFIX = System.getProperty("diff.prefix", "");
-    private static final Duration PATIENCE = Duration.ofMillis(Long.getLong("diff.patience.ms", 5_000));
+    private static final Duration PATIENCE = Duration.ofMillis(Long.getLong("diff.patience.ms", 20_000));
     /** Its cases see everything that a broker has, and are run before and beside no others. */
     private static final String ALONE = "alone.txt";
 

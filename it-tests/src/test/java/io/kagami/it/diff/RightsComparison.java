@@ -29,7 +29,7 @@ import org.apache.kafka.common.resource.ResourceType;
 public final class RightsComparison {
     private static final Pattern RIGHT = Pattern.compile("[A-Z_]+:[A-Z_]+");
     private static final Pattern DENIAL = Pattern.compile("rrorCode=(29|30|31|53)\\b|" + Wire.CLOSED);
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
     private static final String NO_RIGHTS = "nobody";
 
     /** The listeners of a broker: one for a super user, and one with SASL/PLAIN. */

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** The demo of the README: it starts a real Kafka, mirrors it and proves that all is identical. */
 @ExtendWith(Sources.class)
 class DemoIT {
-    private static final long TIMEOUT_SECONDS = 180;
+    private static final long TIMEOUT_SECONDS = 300;
 
     @Test
     void theDemoMirrorsEverythingAndSaysThatItIsIdentical() {

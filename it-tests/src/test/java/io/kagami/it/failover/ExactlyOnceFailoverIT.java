@@ -121,7 +121,9 @@ class ExactlyOnceFailoverIT {
             send(here, topic, "b2");
             here.commitTransaction();
         }
-        assertThat(committed(topic)).containsExactly("a1", "a2", "plain1", "plain2", "plain3", "b1", "b2");
+        // A commit can return before its markers are written.
+        Eventually.succeeds(PATIENCE, () -> assertThat(committed(topic))
+                .containsExactly("a1", "a2", "plain1", "plain2", "plain3", "b1", "b2"));
     }
 
     /** The one that has written last, which is in no transaction. */

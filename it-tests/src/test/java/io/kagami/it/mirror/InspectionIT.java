@@ -223,11 +223,18 @@ class InspectionIT {
                     .contains("(1 FAILBACK_CUT)")
                     .containsPattern("abandoned +1 +8 "));
 
-            Fill.get(admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(2)))
-                    .all());
+            // If the periodic refresh adds the partition before the check, the source grows again.
+            Eventually.succeeds(SOON, () -> {
+                int mirrored =
+                        Eventually.ends(kagami.bootstrap(), List.of(topic)).size();
+                if (Eventually.ends(source, List.of(topic)).size() == mirrored) {
+                    Fill.get(admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(mirrored + 1)))
+                            .all());
+                }
+                assertThat(fails("--check --mirror " + topic))
+                        .contains("the source has " + (mirrored + 1) + " partitions, the destination " + mirrored);
+            });
         }
-        Eventually.succeeds(Duration.ofSeconds(30), () -> assertThat(fails("--check --mirror " + topic))
-                .contains("the source has 2 partitions, the destination 1"));
     }
 
     @Test
@@ -239,6 +246,10 @@ class InspectionIT {
 
         try (Operator operator = new Operator(kagami)) {
             operator.done(PrivateApi.PAUSE_MIRROR_TOPICS, "checked", "checked");
+            Stream.of(0, 1)
+                    .forEach(id -> operator.becomes("checked", "checked", id, partition -> partition
+                            .state()
+                            .equals("PAUSED")));
             Fill.batches(source, "checked", 2, 1);
             assertThat(fails("--check --mirror checked --max-lag 3600"))
                     .contains("NOT ready", "STATE: checked-0, checked-1: PAUS");

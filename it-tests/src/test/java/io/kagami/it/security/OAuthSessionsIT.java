@@ -138,7 +138,7 @@ class OAuthSessionsIT {
                 Files.writeString(jwksFile.resolveSibling("next.json"), copied.jwks()),
                 jwksFile,
                 StandardCopyOption.ATOMIC_MOVE);
-        Eventually.within(Duration.ofSeconds(10)).until(() -> accepts(FILE, copied.issue("app")));
+        Eventually.within(SOON).until(() -> accepts(FILE, copied.issue("app")));
         assertThat(accepts(FILE, old)).isFalse();
     }
 

@@ -108,6 +108,7 @@ class SecuredMigrationIT {
         assertThat(TestAcls.list(kagami.admin())).as("after a failed listing").contains(TestAcls.parse(REVOKED));
 
         TestAcls.create(source.admin(), LISTING);
+        source.awaitMetadata();
         operator.done(PrivateApi.STOP_MIRROR_TOPICS, "prod", "all", "drain");
         assertThat(TestAcls.list(kagami.admin()))
                 .containsAll(Stream.of(SHARED, MANUAL, ALSO_MANUAL)

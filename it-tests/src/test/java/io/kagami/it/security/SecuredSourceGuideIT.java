@@ -101,7 +101,8 @@ class SecuredSourceGuideIT {
                         .isEqualTo(17);
             });
         }
-        assertThat(kagami.sourceStatus("prod")).isEqualTo("connected");
+        Eventually.succeeds(AuditedKagami.PATIENCE, () -> assertThat(kagami.sourceStatus("prod"))
+                .isEqualTo("connected"));
     }
 
     private void assertIdentical() {

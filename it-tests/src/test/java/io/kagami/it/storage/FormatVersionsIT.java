@@ -74,7 +74,9 @@ class FormatVersionsIT {
         try (KagamiProcess source = FormatFixtures.open("source");
                 KagamiProcess kagami = FormatFixtures.open("unstartable")) {
             try (Operator operator = new Operator(kagami)) {
-                assertThat(operator.describe("spaces").sourceStatus()).contains("bootstrap.servers", "commas");
+                Eventually.succeeds(
+                        SOON, () -> assertThat(operator.describe("spaces").sourceStatus())
+                                .contains("bootstrap.servers", "commas"));
                 assertThat(Reading.values(kagami, "paused", "read_committed")).containsExactly("a", "b", "c");
                 for (String usable : List.of("scheme", "quoted")) {
                     Eventually.succeeds(

@@ -204,9 +204,8 @@ public final class SecuredKafka implements AutoCloseable {
     }
 
     /** Reads one of a listener's {@code socket-server-metrics} over JMX. */
-    @SuppressWarnings("BanJNDI")
-    public // The address is that of the test's own child process.
-    double metric(String listener, String attribute) throws Exception {
+    @SuppressWarnings("BanJNDI") // The address is that of the test's own child process.
+    public double metric(String listener, String attribute) throws Exception {
         VirtualMachine broker =
                 VirtualMachine.attach(Long.toString(kafka.process(1).pid()));
         try (JMXConnector connector =

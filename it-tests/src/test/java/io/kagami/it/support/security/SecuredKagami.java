@@ -138,7 +138,10 @@ public final class SecuredKagami implements AutoCloseable {
 
     /** The lines of the audit log for an event, as written. */
     public List<String> audit(String event) throws IOException {
-        return Files.readAllLines(process.data().resolve("cluster_metadata/audit.log")).stream()
+        String text = Files.readString(process.data().resolve("cluster_metadata/audit.log"));
+        // The broker may be writing the last line.
+        return text.substring(0, text.lastIndexOf('\n') + 1)
+                .lines()
                 .filter(line -> event.equals(((Map<?, ?>) JsonText.read(line)).get("event")))
                 .toList();
     }
