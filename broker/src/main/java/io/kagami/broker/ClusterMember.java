@@ -48,6 +48,7 @@ final class ClusterMember implements AutoCloseable {
             LongSupplier nowMs,
             BiConsumer<String, Throwable> fatal)
             throws IOException {
+        // Only a single node may run without a controller listener.
         if (!cluster.image().brokers().singleNode()) {
             ControllerLink.requireListener(network);
         }
@@ -119,6 +120,7 @@ final class ClusterMember implements AutoCloseable {
 
     /** To be called only if every log was flushed and closed. */
     void markCleanShutdown() throws IOException {
+        // Only elections use the mark, and a single node has none.
         if (!cluster.applied().brokers().singleNode()) {
             files.markCleanShutdown(brokerEpoch);
         }

@@ -2,8 +2,6 @@ package io.kagami.broker.api;
 
 import io.kagami.broker.coordinator.ShardUnavailable;
 import io.kagami.protocol.Causes;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -32,11 +30,5 @@ public final class CoordinatorResponses {
     /** A shard moved away while this broker's shards were listed. Clients do not retry a listing after NOT_COORDINATOR. */
     public static Errors forListing(Errors error) {
         return error == Errors.NOT_COORDINATOR ? Errors.COORDINATOR_LOAD_IN_PROGRESS : error;
-    }
-
-    /** All results in the order of the parts. */
-    public static <T> CompletableFuture<List<T>> join(List<CompletableFuture<T>> parts) {
-        return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
-                .thenApply(done -> parts.stream().map(CompletableFuture::join).toList());
     }
 }

@@ -43,6 +43,7 @@ public final class PartitionRoom {
     }
 
     static Optional<Refusal> refusal(ClusterImage image, int nodeId, long added, long filesMax, int beyond) {
+        // A single node hosts every partition, and the image has that count cached.
         long there = image.brokers().singleNode()
                 ? image.partitions()
                 : image.topics().values().stream()

@@ -91,6 +91,7 @@ public final class BrokerConfigs {
             String id = Integer.toString(cluster.nodeId());
             fact(all, "node.id", ConfigType.INT, id, "ID of this broker.");
             fact(all, "broker.id", ConfigType.INT, id, "ID of this broker.");
+            // A single node reports the values that are in effect with one replica.
             boolean singleNode = cluster.image().brokers().singleNode();
             String minIsr = singleNode ? "1" : "2";
             fact(all, "transaction.state.log.min.isr", ConfigType.INT, minIsr, "2, capped at the number of replicas.");

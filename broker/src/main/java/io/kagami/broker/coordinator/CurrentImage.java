@@ -19,6 +19,7 @@ public final class CurrentImage {
     /** Completes with an image that has every change committed before the call. Fails without a quorum. */
     public CompletionStage<ClusterImage> get() {
         ClusterImage image = cluster.image();
+        // A single node's image is current, and must be readable while its metadata disk is full.
         if (image.brokers().singleNode()) {
             return CompletableFuture.completedFuture(image);
         }

@@ -86,6 +86,7 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
         // A crash or a leader change may have come between a topic's deletion and that of its offsets.
         // The published image may not include this broker's election yet, nor what the previous leader knew.
         ClusterImage image = partitions.image();
+        // A single node writes no commit stamps, so its load cannot recognize stale offsets.
         checkedIndex = image.brokers().singleNode() ? -1 : image.index();
         image.retired().values().stream()
                 .map(RetiredTopic::name)

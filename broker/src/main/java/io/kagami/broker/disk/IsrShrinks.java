@@ -31,7 +31,7 @@ final class IsrShrinks {
     void propose(PartitionTable partitions) {
         FullDisks disks = partitions.fullDisks();
         ClusterImage image = cluster.image();
-        if (proposing || disks.isEmpty() || image.brokers().singleNode()) {
+        if (proposing || disks.isEmpty()) {
             return;
         }
         List<IsrChange> changes = partitions.replicas().stream()

@@ -24,9 +24,6 @@ public final class ClusterHealth {
         if (!quorumProblem.isEmpty()) {
             troubles.add("metadata cannot change: " + quorumProblem);
         }
-        if (image.brokers().singleNode()) {
-            return troubles;
-        }
         List<String> offline = new ArrayList<>();
         List<PartitionImage> leaderless = new ArrayList<>();
         List<String> underMinIsr = new ArrayList<>();

@@ -188,6 +188,7 @@ public final class PartitionTable implements Partitions {
             }
         }
         await(work);
+        // A single node has no ISR to leave; begin() raises its leader epochs instead.
         if (starting && !after.brokers().singleNode()) {
             made.forEach((name, partition) ->
                     partition.role().damaged(directory.stoppedCleanly(name) ? null : Failure.RECOVERED));

@@ -164,7 +164,7 @@ public final class ClusterNetwork implements AutoCloseable {
                         : Optional.empty());
     }
 
-    /** Whether other brokers connect to this listener. */
+    /** Whether other brokers connect to this listener. A single node has no peers to exempt from its connection limits. */
     public boolean expectsPeers(String listener) {
         return listener.equals(settings.interBrokerListener()) && !brokers.get().singleNode();
     }

@@ -51,6 +51,7 @@ final class Controller {
         // The published image waits for this node's data disks, and a hung one must not keep the node from being
         // fenced.
         ClusterImage image = cluster.applied();
+        // A single node has no session, because nobody could take over if it were fenced.
         if (!quorum.leading() || image.brokers().singleNode()) {
             sessions = null;
             if (quorum.leaderId() >= 0 && quorum.leaderId() != cluster.nodeId()) {

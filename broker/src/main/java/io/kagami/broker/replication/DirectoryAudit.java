@@ -84,6 +84,7 @@ final class DirectoryAudit {
                 }
             }
         }
+        // A single node has no other copy to prefer, so it reports only a loss that is certain.
         if (image.brokers().singleNode()) {
             missing.retainAll(hadRecords);
         }

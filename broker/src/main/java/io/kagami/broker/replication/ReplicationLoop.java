@@ -133,6 +133,7 @@ public final class ReplicationLoop implements AutoCloseable {
             if (!before.brokers().equals(after.brokers())) {
                 schedule(() -> onBrokersChanged(after), 0);
             }
+            // A single node follows nobody, so it skips the pass over its replicas.
             if (!after.brokers().singleNode() || !before.brokers().equals(after.brokers())) {
                 followSoon();
             }
@@ -156,6 +157,7 @@ public final class ReplicationLoop implements AutoCloseable {
     }
 
     private void onBrokersChanged(ClusterImage image) {
+        // Fencing has no effect on a single node, so logging it would mislead.
         if (!image.brokers().singleNode()) {
             LOG.info("Active nodes: {}; fenced: {}", nodeIds(image, false), nodeIds(image, true));
         }
@@ -205,6 +207,7 @@ public final class ReplicationLoop implements AutoCloseable {
         }
         Quorum quorum = cluster.quorum();
         controller.tick(quorum, now);
+        // A single node has no session and no followers, so it sends no heartbeats and ticks less often.
         if (serving && now >= heartbeatDueMs && !image.brokers().singleNode()) {
             heartbeatDueMs = now + config.heartbeatIntervalMs();
             heartbeat(quorum, now);
@@ -372,6 +375,7 @@ public final class ReplicationLoop implements AutoCloseable {
                 () -> {
                     leaving = true;
                     fetchers.follow(List.of());
+                    // A single node has nobody to hand over to.
                     if (!config.controlledShutdown()
                             || cluster.applied().brokers().singleNode()) {
                         fenced.complete(null);

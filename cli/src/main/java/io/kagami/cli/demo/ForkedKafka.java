@@ -53,10 +53,6 @@ public final class ForkedKafka implements AutoCloseable {
         public Options(String version, int brokers, Path dir, Map<String, String> props, String heap) {
             this(version, brokers, dir, props, heap, Extensions.NONE);
         }
-
-        public static Options of(String version, Path dir) {
-            return new Options(version, 1, dir, Map.of(), "512m");
-        }
     }
 
     /**

@@ -14,7 +14,6 @@ import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.client.UnsupportedApi;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -49,14 +48,6 @@ public final class Wire implements AutoCloseable {
         // the client's own time limits come first and say more; this is only the last line
         this.waitMs =
                 options.connectTimeout().toMillis() + options.requestTimeout().toMillis() + WAIT_MARGIN_MS;
-    }
-
-    /** Wraps a client that stays the caller's: end with {@link #disconnect()}, not with close. */
-    public Wire(ClusterClient client, String address, Duration patience) {
-        this.client = client;
-        this.option = null;
-        this.address = address;
-        this.waitMs = patience.toMillis();
     }
 
     /** Closes the connections that this wire has opened, not the client. */

@@ -1,5 +1,6 @@
 package io.kagami.protocol.platform;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -7,7 +8,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Delays and timeouts on the current {@link Platform}. The executors may be kept in static fields. */
+/** Joins, delays and timeouts on the current {@link Platform}. The executors may be kept in static fields. */
 public final class Tasks {
     private Tasks() {}
 
@@ -51,5 +52,11 @@ public final class Tasks {
             Thread.currentThread().interrupt();
             return false;
         }
+    }
+
+    /** Completes when all parts have, with their results in order. It fails if any part has failed. */
+    public static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> parts) {
+        return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> parts.stream().map(CompletableFuture::join).toList());
     }
 }

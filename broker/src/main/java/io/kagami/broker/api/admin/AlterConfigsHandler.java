@@ -23,6 +23,7 @@ import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -157,12 +158,7 @@ final class AlterConfigsHandler {
                                     refusal(Errors.INVALID_REQUEST, "Each resource must appear at most once."))
                             : alter(one, validateOnly, access));
         }
-        return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> {
-                    List<Refusal> refusals = new ArrayList<>();
-                    results.forEach(result -> refusals.add(result.join()));
-                    return answer.apply(refusals);
-                });
+        return Tasks.all(results).thenApply(answer);
     }
 
     private static Refusal refusal(Errors error, String message) {

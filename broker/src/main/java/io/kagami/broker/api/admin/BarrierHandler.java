@@ -30,6 +30,7 @@ final class BarrierHandler implements Handler {
 
     @Override
     public CompletionStage<ApiMessage> handle(Request request, Session session) {
+        // A single node's image has every acknowledged change, so it saves the barrier's record.
         if (cluster.image().brokers().singleNode() || changesOnlyLoggers(request)) {
             return handler.handle(request, session);
         }

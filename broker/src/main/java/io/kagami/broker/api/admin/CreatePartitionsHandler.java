@@ -11,6 +11,7 @@ import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -79,11 +80,10 @@ final class CreatePartitionsHandler {
                         .toCompletableFuture());
             }
         }
-        return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> {
-                    results.forEach(result -> answer.results().add(result.join()));
-                    return answer;
-                });
+        return Tasks.all(results).thenApply(all -> {
+            all.forEach(answer.results()::add);
+            return answer;
+        });
     }
 
     /** Completes with null when the topic has grown, or would. */

@@ -22,6 +22,7 @@ record PlacementRules(Brokers brokers, int nodeId) {
                     "The target replication factor of " + factor + " cannot be reached because only " + registered
                             + " broker(s) are registered or some brokers have all their log directories cordoned.");
         }
+        // A single node leads its partitions even while it is fenced.
         return brokers.singleNode() || !brokers.active().isEmpty()
                 ? Optional.empty()
                 : unreachable(factor, "All brokers are currently fenced.");
@@ -44,6 +45,7 @@ record PlacementRules(Brokers brokers, int nodeId) {
                     + " replica(s), but this is not consistent with previous partitions, which have " + factor
                     + " replica(s).");
         }
+        // As above, fencing does not matter on a single node.
         return brokers.singleNode() || replicas.stream().anyMatch(brokers::isActive)
                 ? Optional.empty()
                 : Optional.of(Refusal.of(

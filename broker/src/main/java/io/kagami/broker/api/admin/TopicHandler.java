@@ -14,6 +14,7 @@ import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -91,13 +92,12 @@ final class TopicHandler {
                                     "Excessively large number of partitions per request."))
                             : create(topic, noRoom, body.validateOnly()));
         }
-        return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
-                .thenApply(done -> {
-                    results.forEach(result -> answer.topics().add(result.join()));
-                    duplicates.forEach(
-                            name -> answer.topics().add(failed(name, Errors.INVALID_REQUEST, "Duplicate topic name.")));
-                    return answer;
-                });
+        return Tasks.all(results).thenApply(all -> {
+            all.forEach(answer.topics()::add);
+            duplicates.forEach(
+                    name -> answer.topics().add(failed(name, Errors.INVALID_REQUEST, "Duplicate topic name.")));
+            return answer;
+        });
     }
 
     private CompletableFuture<CreatableTopicResult> create(
@@ -286,11 +286,10 @@ final class TopicHandler {
                 delete(topic, image, times).ifPresent(results::add);
             }
         }
-        return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
-                .thenApply(done -> {
-                    results.forEach(result -> answer.responses().add(result.join()));
-                    return answer;
-                });
+        return Tasks.all(results).thenApply(all -> {
+            all.forEach(answer.responses()::add);
+            return answer;
+        });
     }
 
     private static DeleteTopicsResponseData deletionDisabled(List<DeleteTopicState> asked, short version) {

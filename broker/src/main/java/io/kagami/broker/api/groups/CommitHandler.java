@@ -9,6 +9,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.Outcome;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -177,7 +178,7 @@ public final class CommitHandler {
                         .map(group ->
                                 fetchOne(group, version, body.requireStable()).toCompletableFuture())
                         .toList();
-        return CoordinatorResponses.join(parts).thenApply(all -> new OffsetFetchResponseData().setGroups(all));
+        return Tasks.all(parts).thenApply(all -> new OffsetFetchResponseData().setGroups(all));
     }
 
     private CompletionStage<OffsetFetchResponseGroup> fetchOne(

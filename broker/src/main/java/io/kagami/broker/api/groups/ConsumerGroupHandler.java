@@ -12,6 +12,7 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -75,7 +76,7 @@ public final class ConsumerGroupHandler {
             parts.add(part.exceptionally(failure -> failed(groupId, CoordinatorResponses.errorOf(failure)))
                     .toCompletableFuture());
         }
-        return CoordinatorResponses.join(parts).thenApply(all -> {
+        return Tasks.all(parts).thenApply(all -> {
             if (body.includeAuthorizedOperations()) {
                 all.stream()
                         .filter(group -> group.errorCode() == 0)

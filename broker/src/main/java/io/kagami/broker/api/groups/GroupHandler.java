@@ -11,6 +11,7 @@ import io.kagami.broker.net.Session;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -135,7 +136,7 @@ public final class GroupHandler {
                     .toCompletableFuture());
         }
         return CoordinatorResponses.orElse(
-                CoordinatorResponses.join(parts).thenApply(all -> {
+                Tasks.all(parts).thenApply(all -> {
                     ListGroupsResponseData reply = new ListGroupsResponseData();
                     all.forEach(part -> part.groups().stream()
                             .filter(group -> wanted(group, body))
@@ -173,7 +174,7 @@ public final class GroupHandler {
                     .toCompletableFuture());
         }
         boolean operations = request.version() >= AUTHORIZED_OPERATIONS_FROM && body.includeAuthorizedOperations();
-        return CoordinatorResponses.join(parts).thenApply(all -> {
+        return Tasks.all(parts).thenApply(all -> {
             if (operations) {
                 all.stream()
                         .filter(group -> group.errorCode() == 0)
@@ -218,7 +219,7 @@ public final class GroupHandler {
                             .setErrorCode(CoordinatorResponses.errorOf(failure).code()))
                     .toCompletableFuture());
         }
-        return CoordinatorResponses.join(parts).thenApply(all -> {
+        return Tasks.all(parts).thenApply(all -> {
             DeleteGroupsResponseData reply = new DeleteGroupsResponseData();
             all.forEach(reply.results()::add);
             return reply;

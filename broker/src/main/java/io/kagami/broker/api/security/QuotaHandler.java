@@ -2,7 +2,6 @@ package io.kagami.broker.api.security;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.broker.api.CoordinatorResponses;
 import io.kagami.broker.audit.AuditLog;
 import io.kagami.broker.audit.SecurityWriter;
 import io.kagami.broker.core.cluster.ClusterRecord.QuotasChanged;
@@ -13,6 +12,7 @@ import io.kagami.broker.net.ErrorResponses;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.platform.Tasks;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -124,7 +124,7 @@ final class QuotaHandler {
                     .thenApply(
                             outcome -> result.setErrorCode(outcome.errorCode()).setErrorMessage(outcome.message())));
         }
-        return CoordinatorResponses.join(results).thenApply(all -> new AlterClientQuotasResponseData().setEntries(all));
+        return Tasks.all(results).thenApply(all -> new AlterClientQuotasResponseData().setEntries(all));
     }
 
     private CompletableFuture<Refusal> alterEntity(Session session, EntryData entry, boolean validateOnly) {

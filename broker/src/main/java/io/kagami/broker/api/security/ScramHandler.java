@@ -2,12 +2,12 @@ package io.kagami.broker.api.security;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.broker.api.CoordinatorResponses;
 import io.kagami.broker.audit.AuditLog;
 import io.kagami.broker.audit.SecurityWriter;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.security.ScramCredentials;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -81,8 +81,7 @@ final class ScramHandler {
                         .setUser(user)
                         .setErrorCode(outcome.errorCode())
                         .setErrorMessage(outcome.message()))));
-        return CoordinatorResponses.join(results)
-                .thenApply(all -> new AlterUserScramCredentialsResponseData().setResults(all));
+        return Tasks.all(results).thenApply(all -> new AlterUserScramCredentialsResponseData().setResults(all));
     }
 
     private CompletableFuture<Refusal> alterUser(Session session, String user, List<Alteration> alterations) {

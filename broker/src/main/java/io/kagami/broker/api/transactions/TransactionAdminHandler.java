@@ -17,6 +17,7 @@ import io.kagami.log.core.ProducerEntry;
 import io.kagami.mirror.core.RegexShape;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.platform.Tasks;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,8 +74,7 @@ public final class TransactionAdminHandler {
                                                         .code()))
                                 .toCompletableFuture())
                         .toList();
-        return CoordinatorResponses.join(rows)
-                .thenApply(all -> new DescribeTransactionsResponseData().setTransactionStates(all));
+        return Tasks.all(rows).thenApply(all -> new DescribeTransactionsResponseData().setTransactionStates(all));
     }
 
     private static DescribeTransactionsResponseData.TransactionState described(String id, Optional<Txn> found) {
@@ -133,7 +133,7 @@ public final class TransactionAdminHandler {
                     .toCompletableFuture());
         }
         return CoordinatorResponses.orElse(
-                CoordinatorResponses.join(parts).thenApply(all -> {
+                Tasks.all(parts).thenApply(all -> {
                     ListTransactionsResponseData reply =
                             new ListTransactionsResponseData().setUnknownStateFilters(unknown);
                     all.forEach(part -> reply.transactionStates().addAll(part.transactionStates()));
@@ -172,7 +172,7 @@ public final class TransactionAdminHandler {
                 }
             }
         }
-        return CoordinatorResponses.join(all).thenApply(done -> reply);
+        return Tasks.all(all).thenApply(done -> reply);
     }
 
     /** The message quotes the name and is repeated for each partition, so it is shortened. */
@@ -245,6 +245,6 @@ public final class TransactionAdminHandler {
                 }
             }
         }
-        return CoordinatorResponses.join(all).thenApply(done -> reply);
+        return Tasks.all(all).thenApply(done -> reply);
     }
 }

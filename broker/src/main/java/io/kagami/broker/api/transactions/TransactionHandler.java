@@ -18,6 +18,7 @@ import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -171,7 +172,7 @@ public final class TransactionHandler {
                             .setTopicResults(rows))
                     .toCompletableFuture());
         }
-        return CoordinatorResponses.join(parts).thenApply(rows -> {
+        return Tasks.all(parts).thenApply(rows -> {
             rows.forEach(reply.resultsByTransaction()::add);
             return reply;
         });

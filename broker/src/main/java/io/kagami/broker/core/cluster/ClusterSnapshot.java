@@ -62,6 +62,7 @@ public final class ClusterSnapshot {
         if (brokers.tracksDamage()) {
             return VERSION;
         }
+        // A single node sends its snapshot to no older peer.
         return brokers.singleNode() || brokers.mirrorsReplicate() ? VERSION_9 : VERSION_8;
     }
 

@@ -18,6 +18,7 @@ final class MirroringRules {
     /** A node that was down may still have the log of a deleted topic with the same id, so every replica starts by emptying its log. */
     static PartitionImage created(PartitionImage partition, Brokers brokers, long index) {
         Mirroring mirroring = Mirroring.NONE.started(false);
+        // A single node misses no deletion, and its stored records must replay without a truncation.
         return partition.with(
                 brokers.singleNode()
                         ? mirroring

@@ -74,6 +74,7 @@ final class PartitionChange {
             return;
         }
         boolean tracksLoss = failure == Failure.LOST && brokers.tracksDamage();
+        // A single node has no other replica to elect, so it stays the leader.
         if (brokers.singleNode()) {
             // A new leader epoch tells consumers that offsets are reused. A mirror fetches the same records again.
             lossy |= tracksLoss;
@@ -173,6 +174,7 @@ final class PartitionChange {
                     : PartitionImage.created(List.of(brokers.all().get(0).id()), before.leaderEpoch())
                             .with(mirroring);
         }
+        // A single node leads even while it is fenced, so that it starts without an election.
         boolean standalone = brokers.singleNode() && replicas.size() == 1 && leader != NO_LEADER;
         if (!standalone) {
             replaceIsr(replicasThat(id -> isr.contains(id) && available(id)));

@@ -134,6 +134,7 @@ public final class ReplicationRules {
     }
 
     static Optional<Refusal> checkMirrorsPossible(ClusterImage image) {
+        // Every release runs mirrors on a single node.
         return image.brokers().singleNode() || image.brokers().mirrorsReplicate()
                 ? Optional.empty()
                 : refuse(

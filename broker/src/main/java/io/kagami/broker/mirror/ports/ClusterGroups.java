@@ -10,6 +10,7 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.platform.Tasks;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -63,8 +64,7 @@ public final class ClusterGroups implements LocalGroups {
         List<CompletableFuture<T>> parts = IntStream.range(0, shards())
                 .mapToObj(shard -> router.call(shard, calls -> work.apply(calls, shard)))
                 .toList();
-        return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> parts.stream().map(CompletableFuture::join).toList());
+        return Tasks.all(parts);
     }
 
     private static <T> Map<String, T> merge(List<Map<String, T>> parts) {

@@ -4,7 +4,10 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import java.util.OptionalInt;
 
-/** Whether this node has peers, according to the metadata. The voters count too, because the founders of a cluster register one after another. */
+/**
+ * Whether this node has peers, which must share its key for mirror credentials. The voters count too, because the founders of a cluster
+ * register one after another.
+ */
 public record ClusterMembership(Cluster cluster) implements MirrorCredentials.Membership {
     @Override
     public OptionalInt clusterNodeId() {
