@@ -192,24 +192,20 @@ public final class BrokerMirrors implements AutoCloseable {
         if (before.brokerConfigs() != after.brokerConfigs() && !closed) {
             engine.configure(options.get());
         }
-        boolean relevant = before.mirrors() != after.mirrors()
-                || before.topics() != after.topics()
-                || before.brokers().singleNode() != after.brokers().singleNode();
+        boolean relevant = before.mirrors() != after.mirrors() || before.topics() != after.topics();
         if (relevant && !closed && after.brokers().isBroker(cluster.nodeId())) {
             engine.apply(after.mirrors().values());
         }
         if (before.mirrors() != after.mirrors() || !before.brokers().equals(after.brokers())) {
-            internalTopics.forEach(this::createForCluster);
+            internalTopics.forEach(this::createForMirrors);
         }
     }
 
     /** A mirror has no coordinator without {@code __mirror_state}, and a failover should not have to create the ledger. */
-    private void createForCluster(InternalTopic topic) {
-        if (!closed
-                && !cluster.image().mirrors().isEmpty()
-                && !cluster.image().brokers().singleNode()) {
+    private void createForMirrors(InternalTopic topic) {
+        if (!closed && !cluster.image().mirrors().isEmpty()) {
             topic.ensure().exceptionally(failure -> {
-                later.execute(() -> createForCluster(topic));
+                later.execute(() -> createForMirrors(topic));
                 return null;
             });
         }

@@ -16,8 +16,6 @@ import java.util.concurrent.CompletionStage;
 
 /** The roles according to the metadata. A mirror's coordinator is the leader of the partition of {@code __mirror_state} that its name hashes to. */
 public record ClusterLeadership(Cluster cluster, CurrentImage currentImage) implements Leadership {
-    /** No election yields it, so a single node's term ends when a second node joins. */
-    private static final int SINGLE_NODE_TERM = Integer.MAX_VALUE;
 
     public ClusterLeadership(Cluster cluster) {
         this(cluster, new CurrentImage(cluster));
@@ -26,10 +24,6 @@ public record ClusterLeadership(Cluster cluster, CurrentImage currentImage) impl
     @Override
     public int self() {
         return cluster.nodeId();
-    }
-
-    private boolean singleNode() {
-        return cluster.image().brokers().singleNode();
     }
 
     @Override
@@ -81,14 +75,12 @@ public record ClusterLeadership(Cluster cluster, CurrentImage currentImage) impl
 
     @Override
     public int coordinator(String mirror) {
-        return singleNode() ? self() : shardOf(mirror).map(this::leaderOf).orElse(NONE);
+        return shardOf(mirror).map(this::leaderOf).orElse(NONE);
     }
 
     @Override
     public int coordinatorTerm(String mirror) {
-        return singleNode()
-                ? SINGLE_NODE_TERM
-                : shardOf(mirror).map(this::tenureOf).orElse(NONE);
+        return shardOf(mirror).map(this::tenureOf).orElse(NONE);
     }
 
     @Override
