@@ -12,6 +12,8 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads the sources: rules that no compiler knows. */
 class HouseRulesTest {
@@ -19,6 +21,19 @@ class HouseRulesTest {
 
     /** Shells that may read the system clock or wait: each is a place where the outside world begins. */
     private static final Set<String> CLOCK_READERS = Set.of("ForkedKafka.java");
+
+    private static final String MESSAGE = "\\b(\\w*[mM]essage|reason|error|problem|note)(\\(\\w*\\))?";
+    private static final String SEARCH = "\\s*\\.(contains|startsWith|endsWith|matches|indexOf)\\(";
+
+    /** A search in something that is named like a message, or a search for a phrase. */
+    private static final Pattern MESSAGE_SEARCH = Pattern.compile(String.join(
+            "|",
+            MESSAGE + "\\)?(\\s*\\.toLowerCase\\([\\w.]*\\))?" + SEARCH,
+            "\\.matcher\\((\\w+\\.)?" + MESSAGE + "\\)",
+            "\\b" + SEARCH + "\"\\w+ [a-z]"));
+
+    /** They add the line or variable of each config key that an error mentions. Kafka's config errors have no field for the key. */
+    private static final Set<String> KEY_ANNOTATORS = Set.of("ClientFile.java", "ImageConfig.java");
 
     @Test
     void theTreeIsSeen() {
@@ -39,6 +54,33 @@ class HouseRulesTest {
         Pattern sleep = Pattern.compile("Thread\\.sleep" + "\\(|TimeUnit\\.[A-Z]+\\.sleep\\(");
         assertThat(hits(testSources(), line -> sleep.matcher(line).find(), Set.of()))
                 .isEmpty();
+    }
+
+    @Test
+    void mainCodeDoesNotSearchMessages() {
+        assertThat(mainSources().stream()
+                        .filter(file ->
+                                !KEY_ANNOTATORS.contains(file.getFileName().toString()))
+                        .flatMap(file -> MESSAGE_SEARCH
+                                .matcher(Checkout.read(file))
+                                .results()
+                                .map(hit -> Checkout.name(file) + ": " + hit.group())))
+                .as("decide by an exception's type, a code or a value")
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "e.getMessage()\n    .startsWith(PREFIX)",
+                "String.valueOf(e.getMessage()).contains(FULL)",
+                "Causes.rootMessage(error).contains(ALERT)",
+                "message.toLowerCase(Locale.ROOT).matches(REFUSED)",
+                "LINE.matcher(e.getMessage())",
+                "tail.contains(\"Address already in use\")"
+            })
+    void aSearchInAMessageIsRecognized(String code) {
+        assertThat(code).containsPattern(MESSAGE_SEARCH);
     }
 
     @Test
