@@ -5,6 +5,7 @@ import io.kagami.broker.api.coordinators.TxnOptions;
 import io.kagami.broker.clean.CleanerLoop;
 import io.kagami.broker.config.DynamicBrokerConfig;
 import io.kagami.broker.config.TopicConfigs;
+import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.coordinator.TxnTopic;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.OwnTopics;
@@ -94,11 +95,17 @@ final class BrokerOptions {
                 usual.groupsMax(),
                 wanted.offsetMetadataBytesMax(),
                 wanted.offsetsRetentionMs());
-        return GroupOptions.defaults(addresses::advertised)
-                .with(limits, wanted.offsetsPartitions(), wanted.offsetsRetentionEveryMs())
-                .withStateBytesMax(wanted.stateBytesMax())
-                .withReplicationFactor(config.cluster().offsetsReplicationFactor())
-                .with(() -> live.now().groups().consumers());
+        OffsetsTopic topic = new OffsetsTopic(
+                wanted.offsetsPartitions(),
+                OffsetsTopic.DEFAULT_SEGMENT_BYTES,
+                config.cluster().offsetsReplicationFactor());
+        return new GroupOptions(
+                limits,
+                () -> live.now().groups().consumers(),
+                topic,
+                wanted.offsetsRetentionEveryMs(),
+                wanted.stateBytesMax(),
+                addresses::advertised);
     }
 
     TxnOptions txnOptions() {

@@ -25,26 +25,15 @@ public record EngineOptions(
         long bytesPerSecond,
         AdvertisedHosts sourceHosts,
         boolean extraConnections) {
-    public static final EngineOptions DEFAULT =
-            new EngineOptions(60_000, 1, RetryPolicy.DEFAULT, 128L * 1024 * 1024, 128 * 1024 * 1024);
-
-    /** Without a throttle or a host restriction. */
-    public EngineOptions(
-            long refreshIntervalMs,
-            int fetchersPerBroker,
-            RetryPolicy retry,
-            long inFlightBytesMax,
-            int frameBytesMax) {
-        this(
-                refreshIntervalMs,
-                fetchersPerBroker,
-                retry,
-                inFlightBytesMax,
-                frameBytesMax,
-                ByteRate.UNLIMITED,
-                AdvertisedHosts.ANY,
-                true);
-    }
+    public static final EngineOptions DEFAULT = new EngineOptions(
+            60_000,
+            1,
+            RetryPolicy.DEFAULT,
+            128L * 1024 * 1024,
+            128 * 1024 * 1024,
+            ByteRate.UNLIMITED,
+            AdvertisedHosts.ANY,
+            true);
 
     public EngineOptions {
         require(bytesPerSecond >= 1, "mirror.replication.throttled.rate must be positive");

@@ -8,6 +8,7 @@ import io.kagami.broker.core.adopt.Journal;
 import io.kagami.broker.core.adopt.Journal.Way;
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
+import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.broker.replication.StampFile;
 import io.kagami.log.DirectoryNames;
 import io.kagami.log.LogName;
@@ -28,7 +29,6 @@ import java.nio.file.StandardCopyOption;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
@@ -186,7 +186,7 @@ public final class Adoption {
         Path to = target.resolve(log.name());
         if (Files.isDirectory(to)) {
             Uuid there =
-                    DirectoryNames.readTopicId(disk, to).map(Adoption::fromJava).orElse(Uuid.ZERO_UUID);
+                    DirectoryNames.readTopicId(disk, to).map(Uuids::toKafka).orElse(Uuid.ZERO_UUID);
             if (!there.equals(log.topicId())) {
                 throw new IOException(to + " belongs to another topic, with id " + there);
             }
@@ -265,9 +265,5 @@ public final class Adoption {
                 disk.forceDirectory(identity.getParent());
             }
         }
-    }
-
-    private static Uuid fromJava(UUID id) {
-        return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
     }
 }

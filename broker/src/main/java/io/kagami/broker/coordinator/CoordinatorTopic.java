@@ -8,7 +8,6 @@ import java.util.Map;
  * @param replicationFactor the target; a cluster with fewer brokers starts with fewer replicas
  */
 public record CoordinatorTopic(int partitions, int replicationFactor, Map<String, String> configs) {
-    static final int DEFAULT_REPLICATION_FACTOR = 3;
 
     public CoordinatorTopic {
         configs = Map.copyOf(configs);

@@ -11,6 +11,7 @@ import java.util.Map;
  */
 public record OffsetsTopic(int partitions, int segmentBytes, int replicationFactor) {
     public static final String NAME = "__consumer_offsets";
+    public static final int DEFAULT_SEGMENT_BYTES = 100 << 20;
 
     public OffsetsTopic {
         if (partitions < 1 || partitions > 10_000) {
@@ -21,10 +22,6 @@ public record OffsetsTopic(int partitions, int segmentBytes, int replicationFact
             throw new IllegalArgumentException(
                     "offsets.topic.segment.bytes must be at least 1048576, not " + segmentBytes);
         }
-    }
-
-    public OffsetsTopic(int partitions, int segmentBytes) {
-        this(partitions, segmentBytes, CoordinatorTopic.DEFAULT_REPLICATION_FACTOR);
     }
 
     public CoordinatorTopic asMade() {

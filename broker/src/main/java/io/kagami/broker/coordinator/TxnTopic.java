@@ -13,10 +13,6 @@ public record TxnTopic(int partitions, int replicationFactor) {
 
     private static final int SEGMENT_BYTES = 100 << 20;
 
-    public TxnTopic(int partitions) {
-        this(partitions, CoordinatorTopic.DEFAULT_REPLICATION_FACTOR);
-    }
-
     public CoordinatorTopic asMade() {
         return new CoordinatorTopic(
                 partitions,

@@ -26,8 +26,9 @@ class NamesTest {
 
     @Test
     void aTopicThatCannotBeIsRefusedWithTheKey() {
-        assertThatThrownBy(() -> new OffsetsTopic(0, 100 << 20)).hasMessageContaining("offsets.topic.num.partitions");
-        assertThatThrownBy(() -> new OffsetsTopic(1, 1)).hasMessageContaining("offsets.topic.segment.bytes");
+        assertThatThrownBy(() -> new OffsetsTopic(0, 100 << 20, 3))
+                .hasMessageContaining("offsets.topic.num.partitions");
+        assertThatThrownBy(() -> new OffsetsTopic(1, 1, 3)).hasMessageContaining("offsets.topic.segment.bytes");
     }
 
     @Test

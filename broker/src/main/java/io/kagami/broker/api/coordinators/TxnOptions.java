@@ -8,9 +8,4 @@ import io.kagami.broker.core.txn.TxnLimits;
  *
  * @param topic how {@code __transaction_state} is made
  */
-public record TxnOptions(TxnTopic topic, TxnLimits limits) {
-    private static final int PARTITIONS = 50;
-
-    /** Kafka's defaults. */
-    public static final TxnOptions DEFAULT = new TxnOptions(new TxnTopic(PARTITIONS), TxnLimits.DEFAULT);
-}
+public record TxnOptions(TxnTopic topic, TxnLimits limits) {}

@@ -55,10 +55,6 @@ public final class AclTable {
         this.prefixLengths = prefixLengths;
     }
 
-    public boolean isEmpty() {
-        return entries.isEmpty();
-    }
-
     public Stream<Acl> stream() {
         return entries.values().stream().flatMap(acls -> acls.keySet().stream());
     }

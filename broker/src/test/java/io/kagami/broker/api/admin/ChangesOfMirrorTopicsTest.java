@@ -6,8 +6,6 @@ import io.kagami.broker.api.Admissions;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.HostPort;
 import io.kagami.broker.api.coordinators.GroupApis;
-import io.kagami.broker.api.coordinators.GroupOptions;
-import io.kagami.broker.api.coordinators.TxnOptions;
 import io.kagami.broker.api.produce.ProduceHandler;
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
@@ -201,8 +199,8 @@ class ChangesOfMirrorTopicsTest {
                 cluster,
                 partitions,
                 new NoPeers(),
-                GroupOptions.defaults(listener -> new HostPort("here", 9092)).with(GroupLimits.DEFAULT, 1, 600_000),
-                TxnOptions.DEFAULT,
+                TestNodes.groups(listener -> new HostPort("here", 9092), GroupLimits.DEFAULT, 1, 0),
+                TestNodes.TRANSACTIONS,
                 TestNodes.clocks(clock));
         groups.openTransactions();
         handlers.putAll(groups.handlers());

@@ -105,7 +105,7 @@ class MetadataApisTest {
                         Map.of("retention.ms", "1234"),
                         Map.of("num.partitions", new BrokerSetting("4", "1", ConfigDef.Type.INT, "partitions", false)),
                         (wanted, together) -> Optional.empty(),
-                        Map.of(OffsetsTopic.NAME, new OffsetsTopic(7, 16 << 20).asMade())),
+                        Map.of(OffsetsTopic.NAME, new OffsetsTopic(7, 16 << 20, 3).asMade())),
                 (topic, partition) -> !offline.contains(topic + partition),
                 Admissions.in(directory));
     }

@@ -100,10 +100,12 @@ final class GroupWorld implements AutoCloseable {
                 cluster,
                 table,
                 new NoPeers(),
-                GroupOptions.defaults(listener -> new HostPort("broker." + listener, 9092))
-                        .with(limits, OFFSETS_PARTITIONS, 600_000)
-                        .withStateBytesMax(stateBytesMax),
-                TxnOptions.DEFAULT,
+                TestNodes.groups(
+                        listener -> new HostPort("broker." + listener, 9092),
+                        limits,
+                        OFFSETS_PARTITIONS,
+                        stateBytesMax),
+                TestNodes.TRANSACTIONS,
                 TestNodes.clocks(InstantSource.system()));
         apis.openTransactions();
     }

@@ -8,6 +8,7 @@ import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.coordinator.TxnTopic;
+import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.core.txn.Txn;
 import io.kagami.broker.core.txn.TxnPhase;
 import io.kagami.broker.core.txn.TxnRecord;
@@ -106,8 +107,8 @@ class LateMarkerTest {
                 cluster,
                 partitions,
                 new NoPeers(),
-                GroupOptions.defaults(listener -> new HostPort("localhost", 9092)),
-                TxnOptions.DEFAULT,
+                TestNodes.groups(listener -> new HostPort("localhost", 9092), GroupLimits.DEFAULT, 50, 0),
+                TestNodes.TRANSACTIONS,
                 TestNodes.clocks(InstantSource.system()));
         apis.openTransactions();
     }

@@ -13,6 +13,7 @@ import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
@@ -105,8 +106,8 @@ final class ReplicatedWorld implements AutoCloseable {
                     sent.add(request);
                     return request.response();
                 }),
-                GroupOptions.defaults(listener -> new HostPort("broker1", 9092)),
-                TxnOptions.DEFAULT,
+                TestNodes.groups(listener -> new HostPort("broker1", 9092), GroupLimits.DEFAULT, 50, 0),
+                TestNodes.TRANSACTIONS,
                 TestNodes.clocks(InstantSource.system()));
         apis.openTransactions();
     }
