@@ -1,6 +1,7 @@
 package io.kagami.broker.adopt;
 
 import io.kagami.broker.core.adopt.SourceLog;
+import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.log.DirectoryNames;
 import io.kagami.log.LogName;
 import io.kagami.log.OffsetTable;
@@ -100,8 +101,7 @@ final class LogFinder {
         Uuid id = Uuid.ZERO_UUID;
         try {
             Optional<UUID> written = DirectoryNames.readTopicId(disk, path);
-            id = written.map(uuid -> new Uuid(uuid.getMostSignificantBits(), uuid.getLeastSignificantBits()))
-                    .orElse(Uuid.ZERO_UUID);
+            id = written.map(Uuids::toKafka).orElse(Uuid.ZERO_UUID);
         } catch (IOException e) {
             problem = "cannot be read: " + FileReason.of(e);
         }

@@ -14,8 +14,6 @@ import java.util.Set;
  * {@link MalformedFrame}; whatever follows is dropped unread.
  */
 public final class FrameDecoder extends ChannelInboundHandlerAdapter {
-    /** {@code socket.request.max.bytes} of Apache Kafka. */
-    public static final int DEFAULT_FRAME_BYTES_MAX = 100 << 20;
 
     /** What is taken at once for a frame of a client, at most: a pause in the middle of a frame must stay cheap. */
     private static final int CLIENT_STEP_MAX = 1 << 20;

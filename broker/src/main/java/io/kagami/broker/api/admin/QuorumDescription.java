@@ -1,6 +1,7 @@
 package io.kagami.broker.api.admin;
 
 import io.kagami.broker.api.HostPort;
+import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.raft.Quorum;
 import java.util.List;
 import java.util.UUID;
@@ -49,7 +50,7 @@ final class QuorumDescription {
 
     static Uuid directoryId(Quorum.Peer peer) {
         UUID id = peer.node().directoryId();
-        return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
+        return Uuids.toKafka(id);
     }
 
     /** The controller listeners of the voters. A single node that has none is described by the client's listener. */

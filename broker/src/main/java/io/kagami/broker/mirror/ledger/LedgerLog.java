@@ -17,13 +17,13 @@ import io.kagami.log.StorageFault;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.Printable;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -204,13 +204,8 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     }
 
     private static Uuid hash(String identity) {
-        try {
-            byte[] sha = MessageDigest.getInstance("SHA-256").digest(identity.getBytes(StandardCharsets.UTF_8));
-            java.nio.ByteBuffer bytes = java.nio.ByteBuffer.wrap(sha);
-            return new Uuid(bytes.getLong(), bytes.getLong());
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError(e); // every Java has it
-        }
+        String sha = Printable.digest(identity);
+        return new Uuid(HexFormat.fromHexDigitsToLong(sha, 0, 16), HexFormat.fromHexDigitsToLong(sha, 16, 32));
     }
 
     @Override

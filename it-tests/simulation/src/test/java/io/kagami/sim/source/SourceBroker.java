@@ -73,7 +73,7 @@ public final class SourceBroker {
         channel.closeFuture().addListener(closed -> connections.remove(channel));
         channel.pipeline()
                 .addLast(
-                        new FrameDecoder(FrameDecoder.DEFAULT_FRAME_BYTES_MAX),
+                        new FrameDecoder(100 << 20),
                         new ServerCodec(),
                         new SourceConnection(source, id, process, channel));
     }
