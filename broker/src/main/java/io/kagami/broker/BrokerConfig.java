@@ -1,12 +1,12 @@
 package io.kagami.broker;
 
 import io.kagami.broker.api.BrokerSetting;
-import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.config.ConfigOverride;
 import io.kagami.broker.config.MirrorSecurityConfig;
 import io.kagami.broker.config.ReplicaSelectorConfig;
 import io.kagami.broker.config.SecurityConfig;
+import io.kagami.broker.config.StaticConfig;
 import io.kagami.broker.core.group.ConsumerLimits;
 import java.nio.file.Path;
 import java.util.List;
@@ -58,7 +58,8 @@ public record BrokerConfig(
         Set<String> ignoredChanges,
         Map<String, BrokerSetting> shown,
         ClusterConfig cluster,
-        List<String> warnings) {
+        List<String> warnings)
+        implements StaticConfig {
     /** The configuration of a single node with the default cluster settings. */
     public BrokerConfig(
             int nodeId,
@@ -232,12 +233,13 @@ public record BrokerConfig(
 
     /** The key file for mirror credentials, and what mirror configurations may use on this broker. */
     public MirrorSecurityConfig mirrorSecurity() {
-        return MirrorSecurityConfig.of(this);
+        return MirrorSecurityConfig.from(this);
     }
 
     /** TLS and SASL of the listeners, the authorizer and the audit log. */
+    @Override
     public SecurityConfig security() {
-        return SecurityConfig.of(this);
+        return SecurityConfig.from(this);
     }
 
     /** Whether consumers are sent to a replica in their own rack (KIP-392). */

@@ -3,7 +3,6 @@ package io.kagami.broker;
 import io.kagami.broker.api.coordinators.GroupOptions;
 import io.kagami.broker.api.coordinators.TxnOptions;
 import io.kagami.broker.clean.CleanerLoop;
-import io.kagami.broker.config.DynamicBrokerConfig;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.coordinator.TxnTopic;

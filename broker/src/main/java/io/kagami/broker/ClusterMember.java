@@ -2,7 +2,6 @@ package io.kagami.broker;
 
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.config.ClusterConfig;
-import io.kagami.broker.config.DynamicBrokerConfig;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.Registration.Endpoint;
 import io.kagami.broker.partition.DirectoryEvidence;

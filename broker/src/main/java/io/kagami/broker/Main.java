@@ -1,7 +1,6 @@
 package io.kagami.broker;
 
 import io.kagami.broker.adopt.AdoptionFailed;
-import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.broker.config.ConfigOverride;
 import io.kagami.broker.config.ImageConfig;
 import io.kagami.broker.config.TopicConfigs;
@@ -105,7 +104,8 @@ public final class Main {
         image.secretProperties().forEach(System.getProperties()::putIfAbsent);
         BrokerConfig config = image.load(
                 arguments.file(),
-                arguments.overrides().stream().map(ConfigOverride::parse).toList());
+                arguments.overrides().stream().map(ConfigOverride::parse).toList(),
+                BrokerConfigReader::load);
         return Broker.start(config, InstantSource.system(), Main::fatal, UnaryOperator.identity(), image.scramUsers());
     }
 

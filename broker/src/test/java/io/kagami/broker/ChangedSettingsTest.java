@@ -2,7 +2,6 @@ package io.kagami.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;

@@ -3,7 +3,6 @@ package io.kagami.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.api.Repeats;
-import io.kagami.broker.config.BrokerConfigReader;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordBatches;
 import java.io.IOException;

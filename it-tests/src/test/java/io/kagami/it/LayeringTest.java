@@ -272,6 +272,20 @@ class LayeringTest {
                 .check(MAIN);
     }
 
+    /** Two factories and the address records are exempt, because released signatures name them. */
+    @Test
+    void theConfigPackageDoesNotDependOnTheBrokerConfig() {
+        assertThat(MAIN.stream()
+                        .filter(c -> inside(c, "io.kagami.broker.config"))
+                        .flatMap(c -> c.getDirectDependenciesFromSelf().stream())
+                        .filter(use -> use.getTargetClass().getPackageName().equals("io.kagami.broker"))
+                        .filter(use -> !Set.of("ConfigFault", "HostPort", "Listener")
+                                .contains(use.getTargetClass().getSimpleName()))
+                        .map(use -> use.getOriginClass().getSimpleName() + " -> "
+                                + use.getTargetClass().getSimpleName()))
+                .containsExactlyInAnyOrder("SecurityConfig -> BrokerConfig", "MirrorSecurityConfig -> BrokerConfig");
+    }
+
     /** A total order also rules out cycles, including those through the root package. */
     @Test
     void enginePackagesImportOnlyDownwards() {

@@ -6,6 +6,7 @@ import static io.kagami.broker.config.ValueRule.doubles;
 import static io.kagami.broker.config.ValueRule.ints;
 import static io.kagami.broker.config.ValueRule.longs;
 
+import io.kagami.broker.api.BrokerSetting;
 import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.config.ConfigDef;
@@ -13,7 +14,7 @@ import org.apache.kafka.common.config.ConfigException;
 
 /** The definition of each broker config. Validation, DescribeConfigs and docs/configuration.md derive from it. */
 @SuppressWarnings("ImmutableEnumChecker") // ValueRule is deeply immutable
-enum BrokerKey {
+public enum BrokerKey {
     NODE_ID(
             "node.id",
             "1",
@@ -724,30 +725,30 @@ enum BrokerKey {
                 "Default for the topic config " + topic.key() + ".");
     }
 
-    String key() {
+    public String key() {
         return key;
     }
 
     /** Empty if the key has no default. */
-    String defaultValue() {
+    public String defaultValue() {
         return defaultValue;
     }
 
-    ValueRule rule() {
+    public ValueRule rule() {
         return rule;
     }
 
-    String doc() {
+    public String doc() {
         return doc;
     }
 
     /** Whether the key can be changed without a restart. */
-    boolean dynamic() {
+    public boolean dynamic() {
         return update == Update.DYNAMIC;
     }
 
     /** Checks the type and range of a dynamic update. Returns Kafka's error message, or null if both are valid. */
-    String updateError(String value) {
+    public String updateError(String value) {
         try {
             rule.validator().ensureValid(key, ConfigDef.parseType(key, value, rule.type()));
             return null;
@@ -756,11 +757,17 @@ enum BrokerKey {
         }
     }
 
-    static Map<String, BrokerKey> byKey() {
+    public static Map<String, BrokerKey> byKey() {
         Map<String, BrokerKey> all = new TreeMap<>();
         for (BrokerKey each : values()) {
             all.put(each.key, each);
         }
         return all;
+    }
+
+    /** The value in the server file, or the default. */
+    public String valueIn(StaticConfig config) {
+        BrokerSetting setting = config.shown().get(key());
+        return setting == null || setting.inFile() == null ? defaultValue() : setting.inFile();
     }
 }

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
  * Builds a {@link ClusterConfig} and refuses contradictory settings. A single node needs neither a controller listener nor credentials for its
  * peers, so there a fault in those is a warning. Resolves host names.
  */
-final class ClusterConfigReader {
+public final class ClusterConfigReader {
     private static final Pattern VOTER = Pattern.compile("(\\d{1,9})@(.*)");
 
     /** The part of the configuration that is fixed at startup. */
@@ -41,7 +41,7 @@ final class ClusterConfigReader {
     private final boolean broker;
     private final boolean controller;
 
-    ClusterConfigReader(
+    public ClusterConfigReader(
             Function<BrokerKey, String> text,
             BiFunction<BrokerKey, String, ConfigFault> fault,
             Consumer<String> warnings) {
@@ -60,7 +60,7 @@ final class ClusterConfigReader {
     }
 
     /** Applies dynamic configs to the membership of a running node. */
-    ClusterConfig update(ClusterConfig running) {
+    public ClusterConfig update(ClusterConfig running) {
         return build(new Membership(
                 running.voters(),
                 running.bootstrapServers(),
@@ -70,7 +70,7 @@ final class ClusterConfigReader {
     }
 
     /** @param listeners all but the controller listeners */
-    ClusterConfig read(ListenerReader reader, List<Listener> listeners) {
+    public ClusterConfig read(ListenerReader reader, List<Listener> listeners) {
         int nodeId = integer(BrokerKey.NODE_ID);
         Map<Integer, HostPort> voters = voters(nodeId);
         Optional<Listener> declared = reader.controllerListener();

@@ -1,6 +1,5 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.ConfigFault;
 import io.kagami.broker.cluster.ClusterReader;
 import java.util.List;
@@ -8,7 +7,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Keeps a node from founding a cluster of its own by mistake. A node that has metadata always starts, because its data must stay available. */
-final class FoundingCheck {
+public final class FoundingCheck {
     private static final String ZOOKEEPER = "zookeeper.connect";
     private static final String QUORUM =
             "To form one cluster, give every node the same controller.quorum.voters=ID@HOST:9093,..., with CONTROLLER://HOST:9093 in listeners and"
@@ -17,7 +16,7 @@ final class FoundingCheck {
     private FoundingCheck() {}
 
     /** @throws ConfigFault if the node has no metadata and must not create any */
-    static List<String> warnings(BrokerConfig config, ServerFile file) {
+    public static List<String> warnings(StaticConfig config, ServerFile file) {
         ClusterConfig cluster = config.cluster();
         if (!cluster.voters().isEmpty() || !cluster.bootstrapServers().isEmpty()) {
             return List.of();
@@ -53,7 +52,7 @@ final class FoundingCheck {
     }
 
     /** Kafka tells the first controller from its replacement by a format step. The voters key takes its place. */
-    private static void requireFoundedQuorum(BrokerConfig config, ServerFile file) {
+    private static void requireFoundedQuorum(StaticConfig config, ServerFile file) {
         if (isNew(config)) {
             throw new ConfigFault(
                     file.where(BrokerKey.QUORUM_BOOTSTRAP.key())
@@ -78,7 +77,7 @@ final class FoundingCheck {
                 .findFirst();
     }
 
-    private static boolean isNew(BrokerConfig config) {
+    private static boolean isNew(StaticConfig config) {
         return !ClusterReader.isMetadata(config.metadataDir());
     }
 }

@@ -1,6 +1,5 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.ConfigFault;
 import io.kagami.broker.cluster.ClusterReader;
 import io.kagami.protocol.config.ConfigText;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.MatchResult;
@@ -52,7 +52,9 @@ public final class ImageConfig {
      * @param givenFile the file on the command line, or null
      * @throws ConfigFault if a variable, the file or an override is invalid
      */
-    public BrokerConfig load(Path givenFile, List<ConfigOverride> commandLine) throws IOException {
+    public <C extends StaticConfig> C load(
+            Path givenFile, List<ConfigOverride> commandLine, BiFunction<ServerFile, Path, C> reader)
+            throws IOException {
         ImageVariables variables = new ImageVariables(environment, root);
         if (!variables.withoutEffect().isEmpty()) {
             warnings.accept("These variables have no effect in this image: "
@@ -89,8 +91,7 @@ public final class ImageConfig {
         volumes.choose(draft, imageFile);
         applied = draft.overrides();
 
-        BrokerConfig config = BrokerConfigReader.load(
-                new ServerFile(ServerFile.resolve(draft.file(), applied), Set.of()), draft.file());
+        C config = reader.apply(new ServerFile(ServerFile.resolve(draft.file(), applied), Set.of()), draft.file());
         volumes.check(config, draft);
         if (imageFile) {
             reportUnread(bitnamiFile, draft, config);
@@ -159,7 +160,7 @@ public final class ImageConfig {
     }
 
     /** A node that has run on the image's file keeps it, because another could change its ID and directories. */
-    private void reportUnread(Optional<Path> bitnamiFile, ImageDraft draft, BrokerConfig config) {
+    private void reportUnread(Optional<Path> bitnamiFile, ImageDraft draft, StaticConfig config) {
         Optional<String> unread = bitnamiFile
                 .map(file -> file
                         + " is read only together with a variable of Bitnami's image; to use it, set KAFKA_MOUNTED_CONF_DIR="

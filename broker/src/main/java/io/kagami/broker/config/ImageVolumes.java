@@ -4,7 +4,6 @@ import static io.kagami.broker.config.BrokerKey.LOG_DIR;
 import static io.kagami.broker.config.BrokerKey.LOG_DIRS;
 
 import io.kagami.broker.Broker;
-import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.ConfigFault;
 import io.kagami.broker.cluster.ClusterReader;
 import io.kagami.log.LogDirectories;
@@ -81,7 +80,7 @@ final class ImageVolumes {
      *
      * @throws ConfigFault if the only log directory cannot be written
      */
-    void check(BrokerConfig config, ImageDraft draft) {
+    void check(StaticConfig config, ImageDraft draft) {
         String origin = draft.origin(draft.has(LOG_DIRS.key()) ? LOG_DIRS : LOG_DIR);
         List<Path> logDirs = config.logDirs().stream()
                 .map(directory -> directory.toAbsolutePath().normalize())

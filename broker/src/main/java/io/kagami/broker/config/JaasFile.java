@@ -1,6 +1,5 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.ConfigFault;
 import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.config.JaasText;
@@ -31,8 +30,8 @@ import org.apache.kafka.common.security.scram.ScramLoginModule;
  * Turns the JVM's JAAS file into the {@code sasl.jaas.config} of each listener and mechanism that has none. As in Kafka, a listener uses the
  * section {@code LISTENER.KafkaServer}, or else {@code KafkaServer}. No message quotes the file, because any word in it may be a password.
  */
-final class JaasFile {
-    static final String PROPERTY = "java.security.auth.login.config";
+public final class JaasFile {
+    public static final String PROPERTY = "java.security.auth.login.config";
 
     private static final String SECTION = "KafkaServer";
     private static final Map<String, String> MODULES = Map.of(
@@ -59,7 +58,8 @@ final class JaasFile {
      * @param location the value of {@link #PROPERTY}, or null
      * @throws ConfigFault if a listener cannot do without the file, and it is unusable
      */
-    static Map<String, ServerFile.Entry> entries(String location, BrokerConfig config, Consumer<String> warnings) {
+    public static Map<String, ServerFile.Entry> entries(
+            String location, StaticConfig config, Consumer<String> warnings) {
         List<Login> logins = location == null || location.isBlank() ? List.of() : withoutEntry(config);
         Map<String, ServerFile.Entry> entries = new LinkedHashMap<>();
         if (logins.isEmpty()) {
@@ -94,7 +94,7 @@ final class JaasFile {
         return entries;
     }
 
-    private static List<Login> withoutEntry(BrokerConfig config) {
+    private static List<Login> withoutEntry(StaticConfig config) {
         SecurityConfig security = config.security();
         List<Login> logins = new ArrayList<>();
         security.listeners().forEach(listener -> addLogins(listener, listener.mechanisms(), logins));

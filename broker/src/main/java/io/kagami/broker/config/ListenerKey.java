@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
 
 /** The definition of a TLS or SASL config. Each can be set for all listeners, or with a prefix for one listener or one of its mechanisms. */
-record ListenerKey(String key, String defaultValue, ValueRule rule, String doc) {
+public record ListenerKey(String key, String defaultValue, ValueRule rule, String doc) {
     static final String INTER_BROKER_MECHANISM = "sasl.mechanism.inter.broker.protocol";
     static final String CONTROLLER_MECHANISM = "sasl.mechanism.controller.protocol";
     static final String HOST_NAME_CHECK = "ssl.endpoint.identification.algorithm";
@@ -171,18 +171,18 @@ record ListenerKey(String key, String defaultValue, ValueRule rule, String doc) 
             new ListenerKey("sasl.oauthbearer.scope.claim.name", "scope", TEXT, "Claim that holds the scope."));
 
     /** A config name split at its prefix. The listener and the mechanism are in lower case, or null if absent. */
-    record Name(String listener, String mechanism, String key) {
+    public record Name(String listener, String mechanism, String key) {
         private static final Pattern PREFIXED = Pattern.compile(
                 "listener\\.name\\.([^.]+)\\.(?:(plain|scram-sha-256|scram-sha-512|oauthbearer|gssapi)\\.)?(.+)");
 
-        static Name parse(String name) {
+        public static Name parse(String name) {
             Matcher match = PREFIXED.matcher(name.toLowerCase(Locale.ROOT));
             return match.matches()
                     ? new Name(match.group(1), match.group(2), match.group(3))
                     : new Name(null, null, name);
         }
 
-        Optional<ListenerKey> definition() {
+        public Optional<ListenerKey> definition() {
             return mechanism != null && !isPerMechanism()
                     ? Optional.empty()
                     : ALL.stream().filter(each -> each.key().equals(key)).findFirst();
@@ -207,7 +207,7 @@ record ListenerKey(String key, String defaultValue, ValueRule rule, String doc) 
         }
     }
 
-    BrokerSetting setting(String value) {
+    public BrokerSetting setting(String value) {
         return new BrokerSetting(
                 value, null, SecurityKeys.isSecret(key, value) ? ConfigDef.Type.PASSWORD : rule.type(), doc, true);
     }

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /** Parses and validates listeners and advertised listeners. Resolves host names. */
-final class ListenerReader {
+public final class ListenerReader {
     private static final Pattern HTTP = Pattern.compile("(http://.+?)/?");
 
     private final UnaryOperator<String> file;
@@ -36,7 +36,7 @@ final class ListenerReader {
      * @param text value of a key
      * @param fault says where the key was set
      */
-    ListenerReader(
+    public ListenerReader(
             UnaryOperator<String> file,
             Function<BrokerKey, String> text,
             BiFunction<BrokerKey, String, ConfigFault> fault,
@@ -48,7 +48,7 @@ final class ListenerReader {
     }
 
     /** The listeners that serve clients. */
-    List<Listener> listeners() {
+    public List<Listener> listeners() {
         checkProtocolMap();
         List<Listener> declared = parseListeners(BrokerKey.LISTENERS);
         if (declared.isEmpty()) {
@@ -279,7 +279,7 @@ final class ListenerReader {
         }
     }
 
-    Map<String, HostPort> advertised(List<Listener> listeners) {
+    public Map<String, HostPort> advertised(List<Listener> listeners) {
         Map<String, HostPort> result = new LinkedHashMap<>();
         Map<String, Listener> byName = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         listeners.forEach(each -> byName.put(each.name(), each));
@@ -343,7 +343,7 @@ final class ListenerReader {
         return List.copyOf(all);
     }
 
-    HostPort metricsListener() {
+    public HostPort metricsListener() {
         String value = text.apply(BrokerKey.METRICS_LISTENER);
         if (value.isEmpty()) {
             return null;

@@ -25,8 +25,13 @@ public record MirrorSecurityConfig(
         List<String> allowedJaasOptions,
         List<Path> pluginPath) {
 
+    /** The released signature of {@link #from}. */
     public static MirrorSecurityConfig of(BrokerConfig config) {
-        String keyFile = text(config, BrokerKey.MIRROR_KEY_FILE);
+        return from(config);
+    }
+
+    public static MirrorSecurityConfig from(StaticConfig config) {
+        String keyFile = BrokerKey.MIRROR_KEY_FILE.valueIn(config);
         return new MirrorSecurityConfig(
                 keyFile.isEmpty()
                         ? config.metadataDir().resolve("mirror-secrets.key")
@@ -38,13 +43,8 @@ public record MirrorSecurityConfig(
                 list(config, BrokerKey.MIRROR_PLUGINS).stream().map(Path::of).toList());
     }
 
-    private static List<String> list(BrokerConfig config, BrokerKey key) {
-        return List.copyOf(ValueRule.split(text(config, key)));
-    }
-
-    private static String text(BrokerConfig config, BrokerKey key) {
-        String value = config.shown().get(key.key()).inFile();
-        return value == null ? key.defaultValue() : value;
+    private static List<String> list(StaticConfig config, BrokerKey key) {
+        return List.copyOf(ValueRule.split(key.valueIn(config)));
     }
 
     public MirrorCredentials credentials(MirrorCredentials.Membership membership) {

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /** Detects shell syntax in the paths of a server file. It is reported, never corrected: the path may hold data. */
-final class PathValues {
+public final class PathValues {
     private static final Set<BrokerKey> DATA =
             Set.of(BrokerKey.LOG_DIRS, BrokerKey.LOG_DIR, BrokerKey.METADATA_LOG_DIR);
     private static final Set<BrokerKey> SINGLE = Set.of(BrokerKey.METADATA_LOG_DIR, BrokerKey.MIRROR_KEY_FILE);
@@ -50,7 +50,7 @@ final class PathValues {
     }
 
     /** Follows links if both exist. */
-    static boolean isSameDirectory(Path one, Path other) {
+    public static boolean isSameDirectory(Path one, Path other) {
         if (one.toAbsolutePath().normalize().equals(other.toAbsolutePath().normalize())) {
             return true;
         }

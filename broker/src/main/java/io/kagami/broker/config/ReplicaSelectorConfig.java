@@ -1,6 +1,5 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.BrokerConfig;
 import java.util.Optional;
 import org.apache.kafka.common.replica.RackAwareReplicaSelector;
 
@@ -10,10 +9,8 @@ public final class ReplicaSelectorConfig {
 
     private ReplicaSelectorConfig() {}
 
-    public static boolean isRackAware(BrokerConfig config) {
-        return Optional.ofNullable(config.shown().get(BrokerKey.REPLICA_SELECTOR.key()))
-                .filter(setting -> RACK_AWARE.equals(setting.inFile()))
-                .isPresent();
+    public static boolean isRackAware(StaticConfig config) {
+        return RACK_AWARE.equals(BrokerKey.REPLICA_SELECTOR.valueIn(config));
     }
 
     /** The rest of a sentence that begins with the key. */

@@ -10,7 +10,6 @@ import io.kagami.protocol.security.ServerTls;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -29,34 +28,39 @@ public record SecurityConfig(
     private static final Set<String> ZOOKEEPER_AUTHORIZERS =
             Set.of("kafka.security.authorizer.AclAuthorizer", "kafka.security.auth.SimpleAclAuthorizer");
 
+    /** The released signature of {@link #from}. */
     public static SecurityConfig of(BrokerConfig config) {
+        return from(config);
+    }
+
+    public static SecurityConfig from(StaticConfig config) {
         UnaryOperator<String> file =
                 key -> config.shown().containsKey(key) ? config.shown().get(key).inFile() : null;
-        Function<BrokerKey, String> text = key -> Objects.requireNonNullElse(file.apply(key.key()), key.defaultValue());
-        String auditLog = text.apply(BrokerKey.AUDIT_LOG);
+        String auditLog = BrokerKey.AUDIT_LOG.valueIn(config);
         return new SecurityConfig(
                 config.listeners().stream()
                         .map(listener -> new ListenerSecurityConfig(
                                 listener.name(),
-                                ListenerSecurityConfig.protocolOf(listener.name(), text.apply(BrokerKey.SECURITY_MAP))
+                                ListenerSecurityConfig.protocolOf(
+                                                listener.name(), BrokerKey.SECURITY_MAP.valueIn(config))
                                         .orElseThrow(),
                                 file))
                         .toList(),
-                controllerName(config.cluster(), text.apply(BrokerKey.CONTROLLER_LISTENERS))
+                controllerName(config.cluster(), BrokerKey.CONTROLLER_LISTENERS.valueIn(config))
                         .map(name -> new ListenerSecurityConfig(
                                 name,
                                 ListenerSecurityConfig.controllerProtocolOf(
                                                 name,
-                                                text.apply(BrokerKey.SECURITY_MAP),
-                                                text.apply(BrokerKey.LISTENERS))
+                                                BrokerKey.SECURITY_MAP.valueIn(config),
+                                                BrokerKey.LISTENERS.valueIn(config))
                                         .orElseThrow(),
                                 file)),
-                text.apply(BrokerKey.AUTHORIZER).isEmpty()
+                BrokerKey.AUTHORIZER.valueIn(config).isEmpty()
                         ? Optional.empty()
                         : Optional.of(new Authorizer(
-                                superUsers(text.apply(BrokerKey.SUPER_USERS)),
-                                Boolean.parseBoolean(text.apply(BrokerKey.ALLOW_IF_NO_ACL)))),
-                Integer.parseInt(text.apply(BrokerKey.FAILED_LOGIN_DELAY)),
+                                superUsers(BrokerKey.SUPER_USERS.valueIn(config)),
+                                Boolean.parseBoolean(BrokerKey.ALLOW_IF_NO_ACL.valueIn(config)))),
+                Integer.parseInt(BrokerKey.FAILED_LOGIN_DELAY.valueIn(config)),
                 auditLog.isEmpty()
                         ? config.metadataDir().resolve("audit.log")
                         : Platform.current().path(auditLog));
@@ -70,14 +74,14 @@ public record SecurityConfig(
     }
 
     /** How this node logs in to the controller listeners of its peers. */
-    ClientSecurity controllerLogin(Function<String, Optional<ServerTls>> openListeners) {
+    public ClientSecurity controllerLogin(Function<String, Optional<ServerTls>> openListeners) {
         return controller
                 .map(listener -> listener.peerLogin(ListenerKey.CONTROLLER_MECHANISM, openListeners))
                 .orElse(ClientSecurity.PLAINTEXT);
     }
 
     /** How this broker logs in to the named listener of its peers. */
-    ClientSecurity interBrokerLogin(String name, Function<String, Optional<ServerTls>> openListeners) {
+    public ClientSecurity interBrokerLogin(String name, Function<String, Optional<ServerTls>> openListeners) {
         return listeners.stream()
                 .filter(listener -> listener.name().equals(name))
                 .findFirst()
@@ -118,7 +122,7 @@ public record SecurityConfig(
     }
 
     /** Why a dynamic config with a listener prefix is refused, unless {@link #dynamicRefusal} judges it: no listener would apply it. */
-    Optional<String> listenerPrefixRefusal(String key) {
+    public Optional<String> listenerPrefixRefusal(String key) {
         ListenerKey.Name name = ListenerKey.Name.parse(key);
         if (name.listener() == null) {
             return Optional.empty();
@@ -141,7 +145,7 @@ public record SecurityConfig(
      * Why a dynamic broker config is refused: it would be stored without securing the listener.
      * Setting a store to its current path, which makes Kafka reload it, is accepted.
      */
-    Optional<String> dynamicRefusal(String key, String value) {
+    public Optional<String> dynamicRefusal(String key, String value) {
         ListenerKey.Name name = ListenerKey.Name.parse(key);
         return Stream.concat(listeners.stream(), controller.stream())
                 .filter(listener -> listener.isSecured()

@@ -20,9 +20,9 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /** Reduces a server file, which may have been written for Apache Kafka, to valid values of {@link BrokerKey}s. */
-final class ServerFile {
+public final class ServerFile {
     /** @param where {@code file:line}, or the command line */
-    record Entry(String value, String where) {}
+    public record Entry(String value, String where) {}
 
     /** Another Kafka key for a number; {@code factor} converts its unit. */
     private record Synonym(BrokerKey key, long factor) {}
@@ -45,7 +45,7 @@ final class ServerFile {
      * @param variables names of the process's environment variables
      * @throws ConfigFault with every refused key and invalid value
      */
-    ServerFile(PropertiesFile file, Set<String> variables) {
+    public ServerFile(PropertiesFile file, Set<String> variables) {
         this.file = file;
         warnings = new ArrayList<>(file.warnings());
         errors.addAll(file.unresolved());
@@ -62,7 +62,7 @@ final class ServerFile {
         warnOfUnread(variables);
     }
 
-    static ServerFile read(Path path, List<ConfigOverride> overrides) {
+    public static ServerFile read(Path path, List<ConfigOverride> overrides) {
         return new ServerFile(resolve(path, overrides), System.getenv().keySet());
     }
 
@@ -86,11 +86,11 @@ final class ServerFile {
         }
     }
 
-    Map<String, Entry> entries() {
+    public Map<String, Entry> entries() {
         return entries;
     }
 
-    List<String> warnings() {
+    public List<String> warnings() {
         return warnings;
     }
 

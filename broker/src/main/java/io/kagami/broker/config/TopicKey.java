@@ -18,7 +18,7 @@ import org.apache.kafka.common.config.ConfigDef;
 
 /** The definition of each topic config: name, broker-level synonym, default, valid values and description. */
 @SuppressWarnings("ImmutableEnumChecker") // ValueRule is deeply immutable
-enum TopicKey {
+public enum TopicKey {
     SEGMENT_BYTES(
             "segment.bytes",
             "log.segment.bytes",
@@ -254,12 +254,12 @@ enum TopicKey {
         this.doc = doc;
     }
 
-    String key() {
+    public String key() {
         return key;
     }
 
     /** The broker config that sets the default, or null. */
-    String brokerKey() {
+    public String brokerKey() {
         return brokerKey;
     }
 

@@ -14,7 +14,7 @@ import org.apache.kafka.common.config.ConfigException;
  * @param choices the valid values of an enumerated key, otherwise empty
  * @param validator checks a parsed topic config value and reports errors in Kafka's wording
  */
-record ValueRule(ConfigDef.Type type, Number min, Number max, List<String> choices, Validator validator) {
+public record ValueRule(ConfigDef.Type type, Number min, Number max, List<String> choices, Validator validator) {
     /** Leaves validation of the server file's value to the code that reads the key. */
     static ValueRule any(ConfigDef.Type type) {
         return new ValueRule(type, null, null, List.of(), (name, value) -> {});
@@ -99,7 +99,7 @@ record ValueRule(ConfigDef.Type type, Number min, Number max, List<String> choic
     }
 
     /** Accepts Kafka's spellings: booleans in any case, and spaces in enumerated lists. */
-    String normalize(String value) {
+    public String normalize(String value) {
         if (type == ConfigDef.Type.BOOLEAN) {
             return value.toLowerCase(Locale.ROOT);
         }
@@ -107,7 +107,7 @@ record ValueRule(ConfigDef.Type type, Number min, Number max, List<String> choic
     }
 
     /** The requirement that a normalized value of the server file violates, or null if it is valid. */
-    String violation(String value) {
+    public String violation(String value) {
         if (!choices.isEmpty()) {
             boolean valid = choices.contains(value) || (type == ConfigDef.Type.LIST && value.isEmpty());
             return valid ? null : "must be one of " + String.join("; ", choices);
@@ -133,7 +133,7 @@ record ValueRule(ConfigDef.Type type, Number min, Number max, List<String> choic
     }
 
     /** Splits a comma-separated list, stripping whitespace and dropping empty entries. */
-    static List<String> split(String list) {
+    public static List<String> split(String list) {
         List<String> parts = new ArrayList<>();
         for (String each : list.split(",")) {
             if (!each.isBlank()) {

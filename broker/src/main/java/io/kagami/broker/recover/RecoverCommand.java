@@ -1,10 +1,10 @@
 package io.kagami.broker.recover;
 
 import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.PeerConfig;
 import io.kagami.broker.cluster.MetadataRecovery;
 import io.kagami.broker.command.CommandSyntax;
 import io.kagami.broker.command.StorageTool;
-import io.kagami.broker.config.PeerConfig;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.PartitionId;

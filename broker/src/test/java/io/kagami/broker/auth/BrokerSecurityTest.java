@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.BrokerConfigReader;
 import io.kagami.broker.ConfigFault;
-import io.kagami.broker.config.BrokerConfigReader;
-import io.kagami.broker.config.DynamicBrokerConfig;
+import io.kagami.broker.DynamicBrokerConfig;
 import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.core.cluster.SecurityState;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

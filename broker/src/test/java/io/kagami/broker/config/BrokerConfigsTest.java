@@ -3,6 +3,8 @@ package io.kagami.broker.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.BrokerConfigReader;
+import io.kagami.broker.DynamicBrokerConfig;
 import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterState;

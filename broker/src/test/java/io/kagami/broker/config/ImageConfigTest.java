@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.Broker;
 import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.BrokerConfigReader;
 import io.kagami.broker.ConfigFault;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -71,7 +72,7 @@ class ImageConfigTest {
                 .forEach(variable -> environment.put(variable[0], variable[1]));
         warnings.clear();
         image = new ImageConfig(root, environment, warnings::add);
-        return image.load(null, Stream.of(overrides).map(ConfigOverride::parse).toList());
+        return image.load(null, Stream.of(overrides).map(ConfigOverride::parse).toList(), BrokerConfigReader::load);
     }
 
     private static String value(BrokerConfig config, String key) {
@@ -252,7 +253,9 @@ class ImageConfigTest {
         assertThat(load("KAFKA_KRAFT_CLUSTER_ID=abc").nodeId()).isEqualTo(8);
         write("mnt/shared/config/server.properties", "node.id=9\n");
         assertThat(load("A=b").nodeId()).isEqualTo(9);
-        assertThat(image.load(write("own", "node.id=10\n"), List.of()).nodeId()).isEqualTo(10);
+        assertThat(image.load(write("own", "node.id=10\n"), List.of(), BrokerConfigReader::load)
+                        .nodeId())
+                .isEqualTo(10);
     }
 
     @ParameterizedTest

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.BrokerConfigReader;
 import io.kagami.broker.ConfigFault;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kagami.broker.Broker;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.BrokerConfig.HostPort;
+import io.kagami.broker.BrokerConfigReader;
 import io.kagami.broker.ConfigFault;
 import io.kagami.broker.TestPorts;
 import java.io.IOException;

@@ -2,8 +2,8 @@ package io.kagami.broker.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.config.BrokerConfigReader;
-import io.kagami.broker.config.PeerConfig;
+import io.kagami.broker.BrokerConfigReader;
+import io.kagami.broker.PeerConfig;
 import io.kagami.broker.peer.NodeProbe.Outcome;
 import java.io.IOException;
 import java.nio.file.Path;

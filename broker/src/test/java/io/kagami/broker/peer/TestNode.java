@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.BrokerConfigReader;
+import io.kagami.broker.PeerConfig;
 import io.kagami.broker.api.ApiVersionsHandler;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.auth.BrokerSecurity;
-import io.kagami.broker.config.BrokerConfigReader;
-import io.kagami.broker.config.PeerConfig;
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.Registration;

@@ -1,8 +1,9 @@
-package io.kagami.broker.config;
+package io.kagami.broker;
 
-import io.kagami.broker.BrokerConfig;
-import io.kagami.broker.ConfigFault;
-import io.kagami.broker.api.BrokerSetting;
+import io.kagami.broker.config.BrokerKey;
+import io.kagami.broker.config.DynamicConfigValidator;
+import io.kagami.broker.config.KafkaDynamicConfigs;
+import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.net.SocketServer;
 import java.util.ArrayList;
@@ -54,12 +55,8 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
 
     /** The free-space floor of the log directories, as {@link io.kagami.log.disk.SpaceFloor#bytes} takes it. */
     public long minFreeBytes() {
-        String key = BrokerKey.MIN_FREE_BYTES.key();
-        BrokerSetting setting = file.shown().get(key);
-        String configured = setting == null || setting.inFile() == null
-                ? BrokerKey.MIN_FREE_BYTES.defaultValue()
-                : setting.inFile();
-        return Long.parseLong(changed.getOrDefault(key, configured).trim());
+        BrokerKey key = BrokerKey.MIN_FREE_BYTES;
+        return Long.parseLong(changed.getOrDefault(key.key(), key.valueIn(file)).trim());
     }
 
     private long rate(String key) {

@@ -1,4 +1,4 @@
-package io.kagami.broker.config;
+package io.kagami.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

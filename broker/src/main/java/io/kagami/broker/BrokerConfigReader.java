@@ -1,14 +1,23 @@
-package io.kagami.broker.config;
+package io.kagami.broker;
 
-import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.BrokerConfig.Cleaning;
 import io.kagami.broker.BrokerConfig.Connections;
 import io.kagami.broker.BrokerConfig.Groups;
 import io.kagami.broker.BrokerConfig.Listener;
 import io.kagami.broker.BrokerConfig.Mirroring;
 import io.kagami.broker.BrokerConfig.Transactions;
-import io.kagami.broker.ConfigFault;
 import io.kagami.broker.api.BrokerSetting;
+import io.kagami.broker.config.BrokerKey;
+import io.kagami.broker.config.ClusterConfigReader;
+import io.kagami.broker.config.ConfigOverride;
+import io.kagami.broker.config.FoundingCheck;
+import io.kagami.broker.config.JaasFile;
+import io.kagami.broker.config.ListenerKey;
+import io.kagami.broker.config.ListenerReader;
+import io.kagami.broker.config.PathValues;
+import io.kagami.broker.config.ServerFile;
+import io.kagami.broker.config.TopicKey;
+import io.kagami.broker.config.ValueRule;
 import io.kagami.broker.core.group.ConsumerLimits;
 import io.kagami.broker.core.group.ConsumerLimits.Span;
 import io.kagami.broker.core.group.MigrationPolicy;
@@ -58,7 +67,7 @@ public final class BrokerConfigReader {
         return load(ServerFile.read(file, overrides), file);
     }
 
-    static BrokerConfig load(ServerFile server, Path file) {
+    public static BrokerConfig load(ServerFile server, Path file) {
         BrokerConfig declared = from(server, file.toString());
         List<String> warnings = new ArrayList<>(server.warnings());
         warnings.addAll(FoundingCheck.warnings(declared, server));
@@ -89,7 +98,7 @@ public final class BrokerConfigReader {
      *
      * @throws ConfigFault if a value is invalid or conflicts with another
      */
-    static BrokerConfig withDynamic(BrokerConfig base, Map<String, String> changed) {
+    public static BrokerConfig withDynamic(BrokerConfig base, Map<String, String> changed) {
         Map<String, ServerFile.Entry> entries = new HashMap<>();
         for (BrokerKey key : BrokerKey.values()) {
             String dynamic = key.dynamic() ? changed.get(key.key()) : null;

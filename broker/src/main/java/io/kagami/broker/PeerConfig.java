@@ -1,6 +1,7 @@
-package io.kagami.broker.config;
+package io.kagami.broker;
 
-import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.ClusterConfig;
+import io.kagami.broker.config.SecurityConfig;
 import io.kagami.broker.peer.PeerSettings;
 import io.kagami.protocol.security.ServerTls;
 import java.util.Optional;
