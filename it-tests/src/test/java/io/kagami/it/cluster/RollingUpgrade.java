@@ -50,10 +50,11 @@ class RollingUpgrade {
     private static final String LOCAL = "local";
     private static final String EVENTS = "events";
     private static final String PAYMENTS = "payments";
+    private static final String STOPPED_BEFORE = "stopped-before";
     private static final String STOPPED_EARLY = "stopped-early";
     private static final String DRAINED_EARLY = "drained-early";
     private static final List<String> LOADED = List.of(EVENTS, PAYMENTS);
-    private static final List<String> TOPICS = List.of(EVENTS, PAYMENTS, STOPPED_EARLY, DRAINED_EARLY);
+    private static final List<String> TOPICS = List.of(EVENTS, PAYMENTS, STOPPED_BEFORE, STOPPED_EARLY, DRAINED_EARLY);
 
     private final Path previous = Path.of(System.getProperty("kagami.previous", ""));
     private final Path current = Checkout.distribution();
@@ -107,22 +108,32 @@ class RollingUpgrade {
 
     /** The coordinator is first the only new node and then the only old one, so that each release calls the other. */
     @SuppressWarnings("try") // The transactional load only has to run.
-    private void upgradeUnderLoad() {
+    private void upgradeUnderLoad() throws IOException {
         ClientProperties sourceClient = ClientProperties.of("bootstrap.servers", source.bootstrap());
         try (SteadyLoad local = new SteadyLoad(cluster.nodes().client(), LOCAL, PARTITIONS, SEND_INTERVAL_MS);
                 SteadyLoad events = new SteadyLoad(sourceClient, EVENTS, PARTITIONS, SEND_INTERVAL_MS);
                 TransactionalLoad payments = new TransactionalLoad(source.bootstrap(), PAYMENTS, PARTITIONS)) {
             assertWorks("no node is upgraded", 1, local);
 
+            failOver(previous, 1, STOPPED_BEFORE);
+
             upgrade(1, local);
-            assertWorks("node 1 is upgraded", 1, local);
-            failOverWhileMixed(previous, 2, STOPPED_EARLY);
-
-            upgrade(2, local);
-            assertWorks("nodes 1 and 2 are upgraded", 3, local);
-            failOverWhileMixed(current, 1, DRAINED_EARLY, "--drain", "--timeout", "60s");
-
-            upgrade(3, local);
+            if (previousCallsByPosition()) {
+                assertMirroringWaits("node 1 is upgraded", 1, local);
+                upgrade(2, local);
+                assertMirroringWaits("nodes 1 and 2 are upgraded", 3, local);
+                upgrade(3, local);
+                awaitMirrorProgress(3);
+                failOver(previous, 2, STOPPED_EARLY);
+                failOver(current, 1, DRAINED_EARLY, "--drain", "--timeout", "60s");
+            } else {
+                assertWorks("node 1 is upgraded", 1, local);
+                failOver(previous, 2, STOPPED_EARLY);
+                upgrade(2, local);
+                assertWorks("nodes 1 and 2 are upgraded", 3, local);
+                failOver(current, 1, DRAINED_EARLY, "--drain", "--timeout", "60s");
+                upgrade(3, local);
+            }
             assertWorks("all nodes are upgraded", 3, local);
 
             // A new metadata version applies only now, so this is the first start on what it stores.
@@ -144,14 +155,49 @@ class RollingUpgrade {
         cluster.heal();
     }
 
-    /** Every node leads one partition of each topic, and both CLIs get complete results through every node. */
-    private void assertWorks(String step, int coordinator, SteadyLoad local) {
+    /** Such a release and this one refuse each other's calls. It is recognized by lacking the library that encodes them now. */
+    private boolean previousCallsByPosition() throws IOException {
+        try (Stream<Path> jars = Files.list(previous.resolve("lib"))) {
+            return jars.noneMatch(jar -> jar.getFileName().toString().startsWith("jackson-dataformat-smile"));
+        }
+    }
+
+    /** Clients are served by every node, and both CLIs name the remedy through every node. */
+    private void assertMirroringWaits(String step, int coordinator, SteadyLoad local) {
+        spreadLeaders(step, coordinator, local);
+        assertThat(content(DRAINED_EARLY)).isEqualTo(Reading.all(source.bootstrap(), DRAINED_EARLY, "read_committed"));
+        assertThat(content(STOPPED_BEFORE)).isEqualTo(failedOver.get(STOPPED_BEFORE));
+        Fill.batches(cluster.bootstrap(), STOPPED_BEFORE, PARTITIONS, 1);
+        assertThat(content(STOPPED_BEFORE))
+                .hasSizeGreaterThan(failedOver.get(STOPPED_BEFORE).size());
+        failedOver.put(STOPPED_BEFORE, content(STOPPED_BEFORE));
+        for (int via : cluster.nodes().ids()) {
+            for (Path cli : List.of(previous, current)) {
+                Eventually.succeeds(SOON, () -> {
+                    Cli.Result result = mirrors(cli, via, "--describe");
+
+                    assertThat(result.out() + result.err())
+                            .as("%s through node %d", cli, via)
+                            .contains("finish the upgrade");
+                });
+            }
+        }
+        assertThat(mirrors(current, coordinator, "--check").exitCode()).isNotZero();
+    }
+
+    /** Makes every node the leader of one partition of each topic. */
+    private void spreadLeaders(String step, int coordinator, SteadyLoad local) {
         Announce.say(step);
         for (String topic : Stream.concat(TOPICS.stream(), Stream.of(LOCAL)).toList()) {
             cluster.nodes().ids().forEach(id -> cluster.makeLeader(new TopicPartition(topic, id - 1), id));
         }
         cluster.makeCoordinator(MIRROR, coordinator);
         local.awaitProgress();
+    }
+
+    /** Both CLIs get complete results through every node. */
+    private void assertWorks(String step, int coordinator, SteadyLoad local) {
+        spreadLeaders(step, coordinator, local);
         awaitMirrorProgress(coordinator);
         assertGroupOffsetsAreSynced();
 
@@ -203,7 +249,7 @@ class RollingUpgrade {
         });
     }
 
-    private void failOverWhileMixed(Path cli, int via, String topic, String... options) {
+    private void failOver(Path cli, int via, String topic, String... options) {
         RawComparer.assertIdentical(source.bootstrap(), cluster.bootstrap(), topic);
         Map<String, Long> ends = Eventually.ends(source.bootstrap(), List.of(topic));
         List<String> arguments = new ArrayList<>(List.of("--stop", "--topics", topic));
