@@ -12,6 +12,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.MirrorPeers;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.status.Notice;
@@ -305,7 +306,11 @@ final class TruncationPlanner {
                 failure -> {
                     if (current.getAsBoolean()) {
                         Notice why = StatusCode.LEDGER_WRITE_FAILED.of(text, Texts.reason(failure));
-                        part.owner().failed(Failure.realign(why));
+                        part.owner()
+                                .failed(
+                                        MirrorPeers.awaitsUpgrade(failure)
+                                                ? Failure.storage(why)
+                                                : Failure.realign(why));
                     }
                 });
     }
@@ -313,7 +318,7 @@ final class TruncationPlanner {
     private void run(PartitionAlignment part, BooleanSupplier current, LogTruncator.Plan plan, Runnable then) {
         Consumer<Throwable> broken = failure -> {
             Notice cause = StatusCode.TRUNCATION_FAILED.of(Texts.reason(failure));
-            boolean storage = Causes.of(failure) instanceof StorageFault;
+            boolean storage = Causes.of(failure) instanceof StorageFault || MirrorPeers.awaitsUpgrade(failure);
             part.owner().failed(storage ? Failure.storage(cause) : Failure.realign(cause));
         };
         guard.check(part, current, () -> truncator.run(part, plan, current, then, broken), why -> part.owner()

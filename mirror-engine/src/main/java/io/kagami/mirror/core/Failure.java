@@ -18,7 +18,7 @@ public record Failure(Notice cause, boolean permanent, boolean realign, boolean 
         return new Failure(cause, false, true, false);
     }
 
-    /** The local disk took no write. It says itself when it does again, and then nothing should wait. */
+    /** The destination cannot store something until its disk recovers or its upgrade is finished. The partition then resumes at once. */
     public static Failure storage(Notice cause) {
         return new Failure(cause, false, true, true);
     }

@@ -9,6 +9,7 @@ import io.kagami.mirror.core.FetchSession.Slot;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Salvaged;
+import io.kagami.mirror.status.MirrorPeers;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -129,7 +130,8 @@ final class BadBatches {
                     part.assignment().resume();
                     if (part.owner().action() == action) {
                         Notice why = StatusCode.QUARANTINE_FAILED.of(text, Texts.reason(failure));
-                        boolean storage = Causes.of(failure) instanceof StorageFault;
+                        boolean storage =
+                                Causes.of(failure) instanceof StorageFault || MirrorPeers.awaitsUpgrade(failure);
                         fail(part, storage ? Failure.storage(why) : Failure.retryable(why));
                     } else {
                         fetchers.attach(part);

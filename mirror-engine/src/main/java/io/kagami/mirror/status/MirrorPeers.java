@@ -1,5 +1,9 @@
 package io.kagami.mirror.status;
 
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.Causes;
+import org.apache.kafka.common.protocol.Errors;
+
 /** Finds the {@link LeaderCalls} or {@link CoordinatorCalls} of a mirror on a node. Thread-safe. */
 public interface MirrorPeers {
     /**
@@ -7,4 +11,10 @@ public interface MirrorPeers {
      * because the node was fenced or stayed silent for the timeout.
      */
     <T> T on(int node, Class<T> calls, String mirror, long timeoutMs);
+
+    /** Whether a call was refused because the other node runs another release. */
+    static boolean awaitsUpgrade(Throwable failure) {
+        return Causes.of(failure) instanceof Refused refused
+                && refused.errorCode() == Errors.UNSUPPORTED_VERSION.code();
+    }
 }

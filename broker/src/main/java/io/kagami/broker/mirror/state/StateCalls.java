@@ -55,9 +55,6 @@ public interface StateCalls {
 
     CompletionStage<Rows> putCompleteness(Writer writer, StoreKey.OfSynced key, long value);
 
-    /** Repeats the group ID in every key. It remains for nodes of a release without {@link #readOffsetsByGroup}. */
-    CompletionStage<Map<StoreKey.OfSynced, Long>> readOffsets(int shard, String mirror);
-
     /** Sends each group ID once; the inner keys have no group. */
     CompletionStage<Map<String, Map<StoreKey.OfSynced, Long>>> readOffsetsByGroup(int shard, String mirror);
 

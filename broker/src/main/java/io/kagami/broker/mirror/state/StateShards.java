@@ -280,24 +280,15 @@ final class StateShards implements StateCalls, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Map<StoreKey.OfSynced, Long>> readOffsets(int shard, String mirror) {
+    public CompletionStage<Map<String, Map<StoreKey.OfSynced, Long>>> readOffsetsByGroup(int shard, String mirror) {
         return afterEarlierWrites(shard, held -> {
-            Map<StoreKey.OfSynced, Long> found = new HashMap<>();
+            Map<String, Map<StoreKey.OfSynced, Long>> groups = new HashMap<>();
             held.shown.synced().forEach((key, offset) -> {
                 if (key.group() != null && key.mirror().equals(mirror)) {
-                    found.put(key, offset);
+                    groups.computeIfAbsent(key.group(), group -> new HashMap<>())
+                            .put(key.withGroup(null), offset);
                 }
             });
-            return found;
-        });
-    }
-
-    @Override
-    public CompletionStage<Map<String, Map<StoreKey.OfSynced, Long>>> readOffsetsByGroup(int shard, String mirror) {
-        return readOffsets(shard, mirror).thenApply(offsets -> {
-            Map<String, Map<StoreKey.OfSynced, Long>> groups = new HashMap<>();
-            offsets.forEach((key, offset) -> groups.computeIfAbsent(key.group(), group -> new HashMap<>())
-                    .put(key.withGroup(null), offset));
             return groups;
         });
     }

@@ -25,7 +25,6 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
-import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorError;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -305,12 +304,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     private CompletableFuture<Void> loadOffsets(int number, String mirror, Map<StoreKey.OfSynced, Long> into) {
         return router.call(number, shard -> shard.readOffsetsByGroup(number, mirror))
                 .thenAccept(groups -> groups.forEach(
-                        (group, rows) -> rows.forEach((key, offset) -> into.put(key.withGroup(group), offset))))
-                .exceptionallyCompose(failure -> Causes.of(failure) instanceof Refused refused
-                                && refused.errorCode() == Errors.UNSUPPORTED_VERSION.code()
-                        ? router.call(number, shard -> shard.readOffsets(number, mirror))
-                                .thenAccept(into::putAll)
-                        : CompletableFuture.failedFuture(failure));
+                        (group, rows) -> rows.forEach((key, offset) -> into.put(key.withGroup(group), offset))));
     }
 
     /** Empty when the topic is gone. */
