@@ -54,7 +54,10 @@ final class CheckAction {
                         request.mirror(),
                         request.topics(),
                         request.exclude(),
-                        List.of(MirrorTopicsRequest.MAX_LAG_OPTION + maxLagMs)),
+                        List.of(MirrorTopicsRequest.MAX_LAG_OPTION + maxLagMs),
+                        null,
+                        null,
+                        maxLagMs),
                 CheckClusterMirrorResponse.class);
         wire.check(checked.errorCode(), checked.errorMessage(), "Cannot check mirror " + request.mirror());
         boolean ready = checked.findings().stream().allMatch(finding -> finding.severity() == Severity.WARNING);

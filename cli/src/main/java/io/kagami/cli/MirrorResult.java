@@ -19,7 +19,8 @@ import java.util.Map;
  *
  * @param wholeMirror the command is about the mirror itself, not about topics
  */
-record MirrorResult(Screen screen, String mirror, boolean json, boolean wholeMirror, boolean dryRun) {
+record MirrorResult(
+        Screen screen, String mirror, boolean json, boolean wholeMirror, boolean dryRun, String operationId) {
     /** Returns the exit code. */
     int print(MirrorResponse answer, String did) {
         answer.warnings().forEach(warning -> screen.err().println("Warning: " + Printable.text(warning)));
@@ -87,6 +88,8 @@ record MirrorResult(Screen screen, String mirror, boolean json, boolean wholeMir
         map.put("ok", ok);
         if (dryRun) {
             map.put("dryRun", true);
+        } else if (operationId != null) {
+            map.put("operationId", operationId);
         }
         map.put("error", answer.errorCode() == 0 ? null : Wire.errorName(answer.errorCode()));
         map.put("errorMessage", answer.errorMessage());

@@ -22,6 +22,7 @@ import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
 import java.nio.file.Path;
@@ -32,7 +33,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -72,11 +72,6 @@ final class MirrorsCommand implements Callable<Integer> {
 
     private static final String START_POSITION = "topics.start.position";
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);
-    /**
-     * In addition to a drain's timeout, the server may wait 20 s for the mirror's coordinator, 12 s for partition leaders, 30 s for the last sync
-     * and 30 s for the stop. Its response then explains what is missing, so the client waits longer.
-     */
-    private static final Duration STOP_TIME = Duration.ofSeconds(105);
 
     @ArgGroup(multiplicity = "1", heading = "%nActions:%n")
     private Action action;
@@ -130,6 +125,12 @@ final class MirrorsCommand implements Callable<Integer> {
 
         @Option(names = "--check", description = "Exit with 0 only if the mirror is ready for failover.")
         boolean check;
+
+        @Option(names = "--operations", description = "List the running and recent starts, stops and drains.")
+        boolean operations;
+
+        @Option(names = "--wait", paramLabel = "OPERATION", description = "Wait for one of them and print its result.")
+        String await;
     }
 
     @Option(names = "--mirror", paramLabel = "NAME", description = "Mirror name.")
@@ -246,6 +247,9 @@ final class MirrorsCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
+    /** Of a start or stop; null for other actions. */
+    private String operationId;
+
     private final Screen screen;
     private final Clusters clusters;
 
@@ -277,7 +281,21 @@ final class MirrorsCommand implements Callable<Integer> {
         Predicate<String> shown =
                 action.describe || action.receipt || watchSeconds != null ? topicFilter() : topic -> true;
         try (Wire wire = connection.connect(clusters, patience())) {
-            MirrorTopicsRequest request = new MirrorTopicsRequest(mirror, topics, exclude, options());
+            operationId = action.start || action.stop ? MirrorOperation.newId() : action.await;
+            MirrorTopicsRequest request = new MirrorTopicsRequest(
+                    mirror,
+                    topics,
+                    exclude,
+                    options(),
+                    operationId,
+                    drain ? drainTimeout().toMillis() : null,
+                    null);
+            if (action.operations) {
+                return operations(wire);
+            }
+            if (action.await != null) {
+                return await(wire);
+            }
             if (action.plan) {
                 return new PlanAction(wire, screen, json).run(new PlanClusterMirrorRequest(request, configs), file);
             }
@@ -299,7 +317,9 @@ final class MirrorsCommand implements Callable<Integer> {
             int code = action.create ? create(wire, configs, file) : change(wire, request);
 
             if (code == Shell.DONE && watchSeconds != null) {
-                watch(wire, shown);
+                try (Wire regular = connection.connect(clusters)) {
+                    watch(shown).run(regular, watchSeconds);
+                }
             }
             return code;
         }
@@ -310,8 +330,8 @@ final class MirrorsCommand implements Callable<Integer> {
     }
 
     private Duration patience() {
-        if (action.stop) {
-            return drainTimeout().plus(STOP_TIME);
+        if (action.start || action.stop) {
+            return OperationWait.REQUEST_TIMEOUT;
         }
         if (action.check) {
             return CheckAction.REQUEST_TIME;
@@ -341,8 +361,10 @@ final class MirrorsCommand implements Callable<Integer> {
                 "--create requires --source HOST:PORT or --mirror-config FILE");
         require(
                 changesTopics || inspects || action.describe || action.receipt || topics.isEmpty(),
-                "--topics cannot be used with --create, --delete or --list");
-        require(!action.receipt || mirror != null, "--mirror is missing: specify the mirror name");
+                "--topics cannot be used with --create, --delete, --list, --operations or --wait");
+        require(
+                !(action.receipt || action.operations || action.await != null) || mirror != null,
+                "--mirror is missing: specify the mirror name");
         require(
                 changesTopics || inspects || action.describe || action.receipt || exclude.isEmpty(),
                 "--exclude requires --topics");
@@ -446,14 +468,35 @@ final class MirrorsCommand implements Callable<Integer> {
         }
     }
 
-    private void watch(Wire wire, Predicate<String> shown) {
-        new Watch(screen, wire, watchSeconds)
-                .until(mirrorNames(), mirrors -> MirrorRows.only(mirrors, shown, failed), () -> false);
+    private Watch watch(Predicate<String> shown) {
+        return new Watch(screen, mirrorNames(), mirrors -> MirrorRows.only(mirrors, shown, failed));
+    }
+
+    private int operations(Wire wire) {
+        List<MirrorOperation> all = OperationWait.describe(wire, mirror, null);
+        print(json ? List.of(Json.write(all.stream().map(OperationView::json).toList())) : OperationView.table(all));
+        return Shell.DONE;
+    }
+
+    private int await(Wire wire) {
+        MirrorOperation found = OperationWait.describe(wire, mirror, operationId).stream()
+                .findAny()
+                .orElseThrow(() -> new Refused(
+                        "Mirror " + mirror + " has no such operation. List the recent ones with --operations."));
+        MirrorResponse result =
+                found.result() != null ? found.result() : operation().attach(wire);
+        return output().print(result, found.kind() == MirrorOperation.Kind.START ? "Started" : "Stopped");
+    }
+
+    private OperationWait operation() {
+        Watch lag = watch(drain && screen.live() && !json ? topicFilter() : topic -> true);
+        return new OperationWait(
+                mirror, operationId, () -> connection.connect(clusters), new OperationView(screen, json, lag));
     }
 
     private int describe(Wire wire, Predicate<String> shown) {
         if (watchSeconds != null) {
-            watch(wire, shown);
+            watch(shown).run(wire, watchSeconds);
             return Shell.DONE;
         }
         List<MirrorDescription> mirrors = described(wire, mirrorNames());
@@ -513,7 +556,8 @@ final class MirrorsCommand implements Callable<Integer> {
             return result(wire, PrivateApi.DELETE_CLUSTER_MIRROR, new DeleteClusterMirrorRequest(mirror), "Deleted");
         }
         if (action.start) {
-            return result(wire, PrivateApi.START_MIRROR_TOPICS, request, "Started");
+            return output().print(
+                            operation().run(wire, PrivateApi.START_MIRROR_TOPICS, request, screen.err()), "Started");
         }
         if (action.pause) {
             return result(wire, PrivateApi.PAUSE_MIRROR_TOPICS, request, "Paused");
@@ -524,17 +568,12 @@ final class MirrorsCommand implements Callable<Integer> {
         if (action.recover) {
             return result(wire, PrivateApi.RECOVER_MIRROR_TOPICS, request, "Recovering");
         }
-        if (!drain || dryRun) {
-            return result(wire, PrivateApi.STOP_MIRROR_TOPICS, request, "Stopped");
+        if (drain && !dryRun) {
+            screen.err()
+                    .println("Waiting for lag 0 and 5 s without new records on the source; the timeout is "
+                            + drainTimeout().toSeconds() + " s. Ctrl-C does not cancel the drain; --pause does.");
         }
-        screen.err()
-                .println("Waiting for lag 0 and 5 s without new records on the source; the timeout is "
-                        + drainTimeout().toSeconds() + " s. Ctrl-C does not cancel the drain; --pause does.");
-        Supplier<MirrorResponse> stop = () -> changed(wire, PrivateApi.STOP_MIRROR_TOPICS, request);
-        MirrorResponse answer = json || !screen.live()
-                ? DrainProgress.during(stop, screen, () -> connection.connect(clusters), mirror)
-                : Watch.during(stop, screen, () -> connection.connect(clusters), mirror, topicFilter());
-        return output().print(answer, "Stopped");
+        return output().print(operation().run(wire, PrivateApi.STOP_MIRROR_TOPICS, request, screen.err()), "Stopped");
     }
 
     private Duration drainTimeout() {
@@ -542,7 +581,7 @@ final class MirrorsCommand implements Callable<Integer> {
     }
 
     private MirrorResult output() {
-        return new MirrorResult(screen, mirror, json, action.create || action.delete, dryRun);
+        return new MirrorResult(screen, mirror, json, action.create || action.delete, dryRun, operationId);
     }
 
     private MirrorResponse deleteForecast(Wire wire) {
@@ -593,7 +632,7 @@ final class MirrorsCommand implements Callable<Integer> {
     /** A server that ends, or says nothing, with the command in its hands may have taken it. */
     private MirrorResponse changed(Wire wire, PrivateApi api, Body request) {
         try {
-            return wire.mirrors(api, request, MirrorResponse.class);
+            return UpgradeWait.send(() -> wire.mirrors(api, request, MirrorResponse.class), screen.err(), () -> true);
         } catch (Unanswered e) {
             throw new Refused(
                     e.getMessage() + " The command may or may not have been applied. It is safe to "

@@ -66,7 +66,7 @@ final class FakeCluster implements ClusterClient {
 
     @Override
     public CompletableFuture<ClusterMetadata> metadata(Collection<String> topics) {
-        throw new UnsupportedOperationException();
+        return CompletableFuture.completedFuture(new ClusterMetadata("c", -1, Map.of(), Map.of(), true));
     }
 
     @Override

@@ -7,8 +7,11 @@ import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.SyncNotes;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -86,14 +89,48 @@ public final class MirrorMessages {
      * @param topics names, RE2 patterns or {@code all}
      * @param exclude patterns taken out again
      * @param options what the operator allows beyond the usual, such as {@code truncate-local}
+     * @param operationId of a start or stop; null lets the broker choose one
+     * @param timeoutMs of a drain, or null
+     * @param maxLagMs the lag that a check accepts, or null
      */
-    public record MirrorTopicsRequest(String mirror, List<String> topics, List<String> exclude, List<String> options)
+    public record MirrorTopicsRequest(
+            String mirror,
+            List<String> topics,
+            List<String> exclude,
+            List<String> options,
+            @Tag(0) String operationId,
+            @Tag(1) Long timeoutMs,
+            @Tag(2) Long maxLagMs)
             implements MirrorRequest {
-        /** Begins the option of a drain that gives its timeout in milliseconds. */
+        /** Begins the option that carries {@code timeoutMs} to and from releases without that field. */
         public static final String TIMEOUT_OPTION = "timeout-ms=";
 
-        /** Begins the option of CheckClusterMirror that gives the acceptable lag in milliseconds. */
+        /** The same for {@code maxLagMs}. */
         public static final String MAX_LAG_OPTION = "max-lag-ms=";
+
+        public MirrorTopicsRequest(String mirror, List<String> topics, List<String> exclude, List<String> options) {
+            this(mirror, topics, exclude, options, null, null, null);
+        }
+
+        /** Moves the numbers among the options to their fields. */
+        public MirrorTopicsRequest normalized() {
+            List<String> flags = new ArrayList<>(options);
+            return new MirrorTopicsRequest(
+                    mirror,
+                    topics,
+                    exclude,
+                    flags,
+                    operationId,
+                    take(flags, TIMEOUT_OPTION, timeoutMs),
+                    take(flags, MAX_LAG_OPTION, maxLagMs));
+        }
+
+        private static Long take(List<String> options, String prefix, Long field) {
+            Predicate<String> matches = option -> option.matches(prefix + "\\d{1,15}");
+            Optional<String> last = options.stream().filter(matches).reduce((first, second) -> second);
+            options.removeIf(matches);
+            return field == null && last.isPresent() ? Long.valueOf(last.get().substring(prefix.length())) : field;
+        }
     }
 
     /** Answer of Create, Delete, Start, Stop, Pause, Resume. {@code warnings} are sentences for the operator. */
@@ -103,6 +140,14 @@ public final class MirrorMessages {
 
     /** @param errorMessage null, or with error code 0 what there is to say of a success */
     public record TopicResult(String topic, short errorCode, @Nullable String errorMessage) {}
+
+    /** @param operationId null for all running and recent operations, without their results */
+    public record DescribeMirrorOperationsRequest(String mirror, @Nullable String operationId)
+            implements MirrorRequest {}
+
+    /** @param operations empty if the requested one is not known */
+    public record DescribeMirrorOperationsResponse(
+            short errorCode, @Nullable String errorMessage, List<MirrorOperation> operations) implements ResponseBody {}
 
     public record ListClusterMirrorsRequest() implements Body {}
 

@@ -8,6 +8,8 @@ import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
+import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -61,7 +63,8 @@ public enum PrivateApi {
     /** Served by the partition's leader only. */
     VERIFY_MIRROR_RECORDS(10020, 0, VerifyMirrorRecordsRequest.class, VerifyMirrorRecordsResponse.class),
     /** From a broker without a controller listener, to the controller listener of another node. */
-    POLL_NODE_MESSAGES(10021, 0, PollNodeMessagesRequest.class, PollNodeMessagesResponse.class);
+    POLL_NODE_MESSAGES(10021, 0, PollNodeMessagesRequest.class, PollNodeMessagesResponse.class),
+    DESCRIBE_MIRROR_OPERATIONS(10022, 0, DescribeMirrorOperationsRequest.class, DescribeMirrorOperationsResponse.class);
 
     private static final PrivateApi[] VALUES = values();
 

@@ -3,6 +3,7 @@ package io.kagami.broker.cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
+import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.SecurityState;
@@ -103,6 +104,8 @@ public interface Cluster extends AutoCloseable {
     CompletionStage<ClusterImage> learnSourceIds(String mirror, List<SourceId> ids);
 
     CompletionStage<ClusterImage> deleteMirror(String name);
+
+    CompletionStage<ClusterImage> storeOperation(OperationStored record);
 
     /** Puts an existing topic under a mirror, desired MIRRORING. */
     CompletionStage<ClusterImage> adoptTopic(Uuid id, String mirror, Uuid sourceTopicId, Set<Permit> permits);

@@ -11,6 +11,7 @@ import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochsRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
+import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsAllocated;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
@@ -472,6 +473,11 @@ public final class RaftCluster implements Cluster {
     @Override
     public CompletionStage<ClusterImage> learnSourceIds(String mirror, List<SourceId> ids) {
         return propose(new SourceIdsLearned(mirror, List.copyOf(ids)));
+    }
+
+    @Override
+    public CompletionStage<ClusterImage> storeOperation(OperationStored record) {
+        return propose(record);
     }
 
     @Override

@@ -213,8 +213,8 @@ public final class BrokerMirrors implements AutoCloseable {
 
     public CommandTable.Handlers handlers(ConfigAdmission admission) {
         return new CommandTable.Handlers(
-                new MirrorHandler(cluster, engine, admission),
-                new InspectionHandler(cluster, inspections, admission, partitions::fullDisks, verifier::verify),
+                new MirrorHandler(cluster, engine, engine, admission),
+                new InspectionHandler(cluster, engine, inspections, admission, partitions::fullDisks, verifier::verify),
                 new LedgerHandler(cluster, ledger),
                 new StateHandler(cluster, states, local).handlers(),
                 calls::handle);

@@ -84,7 +84,7 @@ public final class Wire implements AutoCloseable {
             if (e.getCause() instanceof UnsupportedApi) {
                 throw new Refused(
                         "The cluster at " + address + " does not support the mirror request " + api
-                                + ". Point --bootstrap-server at the Kagami destination, not at the source.",
+                                + ". Point --bootstrap-server at the Kagami destination, not at the source. If it is the destination, upgrade it to the release of this CLI.",
                         e);
             }
             throw e;

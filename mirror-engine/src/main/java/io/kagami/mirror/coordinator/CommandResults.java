@@ -10,7 +10,6 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.LeaderCalls;
 import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.PartitionStatus;
-import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import java.util.List;
 import java.util.Map;
@@ -52,27 +51,6 @@ final class CommandResults {
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
-    }
-
-    /** Responds to a start. A topic that was already started and has FAILED partitions gets an error. */
-    void started(List<TopicResult> results, CompletableFuture<List<TopicResult>> response) {
-        leaders.statuses(
-                results.stream().map(TopicResult::topic).toList(),
-                statuses -> response.complete(results.stream()
-                        .map(result -> startResult(result, statuses))
-                        .toList()));
-    }
-
-    private static TopicResult startResult(TopicResult result, StatusSnapshot statuses) {
-        List<PartitionStatus> failed = statuses.of(result.topic()).stream()
-                .filter(part -> part.phase() == Phase.FAILED)
-                .toList();
-        return result.errorCode() != 0 || failed.isEmpty()
-                ? result
-                : refused(
-                        result.topic(),
-                        "the topic is already mirrored and has failed (use --recover to retry)",
-                        failed);
     }
 
     /** Reads the state epochs before a recover, to tell an earlier failure from a new one. */
@@ -137,7 +115,7 @@ final class CommandResults {
                 "not all partitions are mirrored yet (" + String.join(", ", unfinished) + ")" + cause);
     }
 
-    private static TopicResult refused(String topic, String summary, List<PartitionStatus> failed) {
+    static TopicResult refused(String topic, String summary, List<PartitionStatus> failed) {
         List<String> reasons = failed.stream()
                 .map(part -> part.id().partition() + " (" + part.state().errorMessage() + ")")
                 .toList();

@@ -3,6 +3,8 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Drain;
+import io.kagami.mirror.core.DrainState;
+import io.kagami.mirror.core.DrainState.Step;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -13,7 +15,7 @@ import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.Syncs;
-import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.MirrorOperation.State;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -30,7 +32,7 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * One drain. It trusts no cached state: each round reads the source's metadata and end offsets again. When the topics have been complete and idle
+ * Runs the steps of one {@link DrainState}. It trusts no cached state: each round reads the source's metadata and end offsets again. When the topics have been complete and idle
  * long enough, it compares their last batches, syncs configs and group offsets, and confirms the same end offsets in one more round.
  * Used on the mirror's loop only.
  */
@@ -60,19 +62,10 @@ final class DrainRun {
     private final long deadlineMs;
     private final Consumer<Result> done;
     private final Map<MirrorPartition, Drain> partitions = new HashMap<>();
-    /** Why each topic is not drained yet. */
-    private final Map<String, String> waiting = new TreeMap<>();
-    /** Topics that were synced and have not changed since. */
-    private final Set<String> synced = new HashSet<>();
-    /** Why the last attempt to verify and sync a topic failed. */
-    private final Map<String, String> failures = new HashMap<>();
-
     private final Set<String> discovered = new HashSet<>();
     private Set<String> sourceTopics = Set.of();
     private StatusSnapshot statuses;
-    private boolean verifying;
-    private boolean verifiedAfterDeadline;
-    private boolean finished;
+    private DrainState state = DrainState.BEGIN;
 
     DrainRun(
             MirrorContext mirror,
@@ -90,7 +83,7 @@ final class DrainRun {
         this.syncs = syncs;
         this.stop = stop;
         this.statuses = statuses;
-        this.deadlineMs = mirror.executor().elapsedMs() + stop.request().timeoutMs();
+        this.deadlineMs = mirror.executor().elapsedMs() + stop.operation().drainTimeoutMs();
         this.done = done;
     }
 
@@ -98,12 +91,18 @@ final class DrainRun {
         long timeoutMs = deadlineMs - mirror.executor().elapsedMs();
         // Requests to a source that hangs take longer than these timers.
         mirror.executor().after(timeoutMs + Drain.STILL_MS, () -> {
-            if (!verifying) {
-                finish(List.of());
+            if (state.step() == Step.WAIT) {
+                enter(state.abandoned());
             }
         });
-        mirror.executor().after(timeoutMs + GRACE_MS, () -> finish(List.of()));
+        mirror.executor().after(timeoutMs + GRACE_MS, () -> enter(state.abandoned()));
+        stop.operation().advance(State.DRAINING, 0, names().size());
+        stop.operation().waitingFor(this::waitingFor);
         round();
+    }
+
+    private boolean hasEnded() {
+        return state.step() == Step.END || stop.operation().hasEnded();
     }
 
     private List<String> names() {
@@ -112,7 +111,7 @@ final class DrainRun {
 
     private void refreshStatuses(Runnable then) {
         leaders.statuses(stop.selection().names(), current -> {
-            if (!finished) {
+            if (!hasEnded()) {
                 statuses = current;
                 then.run();
             }
@@ -120,13 +119,14 @@ final class DrainRun {
     }
 
     private void round() {
-        if (finished) {
+        if (hasEnded()) {
             return;
         }
         Consumer<Throwable> failed = failure -> refreshStatuses(() -> {
             partitions.clear();
+            Map<String, String> waiting = new HashMap<>();
             names().forEach(topic -> waiting.put(topic, "the source end offset is unknown: " + Texts.reason(failure)));
-            decide(List.of());
+            onRound(List.of(), waiting);
         });
         if (stop.request().hasPatterns()) {
             source.allTopics(names(), this::onMetadata, failed);
@@ -136,7 +136,7 @@ final class DrainRun {
     }
 
     private void onMetadata(ClusterMetadata metadata) {
-        if (finished) {
+        if (hasEnded()) {
             return;
         }
         sourceTopics = SourceCluster.userTopics(metadata);
@@ -152,7 +152,7 @@ final class DrainRun {
                 source,
                 SourceKey.of(topics),
                 ends -> refreshStatuses(() -> {
-                    waiting.clear();
+                    Map<String, String> waiting = new HashMap<>();
                     List<String> complete = new ArrayList<>();
                     for (LocalTopic topic : stop.admit(statuses)) {
                         List<String> reasons = reasons(topic, metadata.topics().get(topic.name()), ends, requestedAtMs);
@@ -162,7 +162,7 @@ final class DrainRun {
                             waiting.put(topic.name(), Texts.some(reasons));
                         }
                     }
-                    decide(complete);
+                    onRound(complete, waiting);
                 }));
     }
 
@@ -215,62 +215,45 @@ final class DrainRun {
         return next.reason();
     }
 
-    private void decide(List<String> complete) {
-        if (finished) {
+    private void onRound(List<String> complete, Map<String, String> waiting) {
+        DrainState next = state.afterRound(complete, waiting, mirror.executor().elapsedMs() >= deadlineMs);
+        stop.operation()
+                .advance(
+                        next.topics().isEmpty() ? State.DRAINING : State.SYNCING,
+                        complete.size(),
+                        complete.size() + waiting.size());
+        enter(next);
+    }
+
+    private void enter(DrainState next) {
+        if (hasEnded()) {
             return;
         }
-        verifying = false;
-        synced.retainAll(Set.copyOf(complete));
-        boolean late = mirror.executor().elapsedMs() >= deadlineMs;
-        if (!late && complete.size() < names().size()) {
-            // Offsets that were synced would be old by the time that the other topics are complete.
-            synced.clear();
-            mirror.executor().after(ROUND_MS, this::round);
-        } else if (synced.containsAll(complete) || verifiedAfterDeadline) {
-            finish(complete.stream().filter(synced::contains).toList());
-        } else {
-            verifiedAfterDeadline = late;
-            verifying = true;
-            // The last attempt leaves out topics that keep failing, so that they do not hold back the others.
-            List<String> promising = complete.stream()
-                    .filter(topic -> !failures.containsKey(topic))
-                    .toList();
-            verify(late && !promising.isEmpty() ? promising : complete);
+        state = next;
+        switch (next.step()) {
+            case WAIT -> mirror.executor().after(ROUND_MS, this::round);
+            case SYNC, LAST_SYNC -> leaders.compareTails(next.topics(), this::onCompared);
+            case END -> finish(next.topics());
         }
     }
 
-    private void verify(List<String> topics) {
-        synced.clear();
-        leaders.compareTails(topics, differences -> {
-            failures.putAll(differences);
-            if (!finished) {
-                syncs.now(topics, problems -> onSynced(topics, differences.keySet(), problems));
-            }
-        });
+    private void onCompared(Map<String, String> differences) {
+        if (!hasEnded()) {
+            state = state.withFailures(List.of(), differences);
+            syncs.now(state.topics(), problems -> onSynced(differences, problems.isEmpty()));
+        }
     }
 
-    /** An earlier failure is kept until now, so that a drain that times out during an attempt still names it. */
-    private void onSynced(List<String> topics, Set<String> differing, List<String> problems) {
-        for (String topic : topics) {
-            if (!differing.contains(topic)) {
-                failures.remove(topic);
-            }
-            List<String> own = problems.isEmpty() ? problems : syncs.problems(List.of(topic));
-            if (!own.isEmpty()) {
-                failures.putIfAbsent(topic, "the final sync before the stop failed: " + String.join("; ", own));
-            }
-            if (!failures.containsKey(topic)) {
-                synced.add(topic);
+    private void onSynced(Map<String, String> differences, boolean flawless) {
+        Map<String, String> failures = new HashMap<>(differences);
+        for (String topic : flawless ? List.<String>of() : state.topics()) {
+            List<String> problems = syncs.problems(List.of(topic));
+            if (!problems.isEmpty()) {
+                failures.putIfAbsent(topic, "the final sync before the stop failed: " + String.join("; ", problems));
             }
         }
-        mirror.executor().after(synced.size() == topics.size() ? 0 : ROUND_MS, this::round);
-    }
-
-    private String status(String topic) {
-        return waiting.getOrDefault(
-                topic,
-                failures.getOrDefault(
-                        topic, "waiting for the source to confirm end offsets, group offsets and configs"));
+        state = state.withFailures(state.topics(), failures);
+        mirror.executor().after(failures.isEmpty() ? 0 : ROUND_MS, this::round);
     }
 
     private String fullDisks(String topic) {
@@ -283,12 +266,12 @@ final class DrainRun {
     }
 
     private void finish(List<String> drained) {
-        if (finished) {
-            return;
-        }
-        finished = true;
+        stop.operation().advance(State.STOPPING, 0, drained.size());
         Map<String, String> refused = new TreeMap<>();
-        names().forEach(topic -> refused.put(topic, status(topic) + fullDisks(topic)));
+        names().forEach(topic -> refused.put(
+                topic,
+                state.obstacle(topic).orElse("waiting for the source to confirm end offsets, group offsets and configs")
+                        + fullDisks(topic)));
         Map<MirrorPartition, Drain> confirmed = new HashMap<>();
         for (String topic : drained) {
             refused.remove(topic);
@@ -299,27 +282,14 @@ final class DrainRun {
         done.accept(new Result(drained, refused, sourceTopics, confirmed, statuses));
     }
 
-    /** For describe. */
-    MirrorSync progress() {
+    private Notice waitingFor() {
         List<String> topics = names();
         List<String> open = topics.stream()
-                .filter(topic -> waiting.containsKey(topic) || failures.containsKey(topic))
-                .map(topic -> topic + " (" + status(topic) + ")")
+                .flatMap(topic -> state.obstacle(topic).map(reason -> topic + " (" + reason + ")").stream())
                 .toList();
-        long leftSeconds = Math.max(0, deadlineMs - mirror.executor().elapsedMs()) / 1000;
-        return new MirrorSync(
-                "drain",
-                "DRAINING",
-                null,
-                -1,
-                List.of(leftSeconds + " s left, waiting for "
-                        + (open.isEmpty()
-                                ? "the source's confirmation"
-                                : open.size() + " of " + topics.size() + " topics: " + Texts.some(open))));
-    }
-
-    /** Ends without a result. */
-    void cancel() {
-        finished = true;
+        long secondsLeft = Math.max(0, deadlineMs - mirror.executor().elapsedMs()) / 1000;
+        return open.isEmpty()
+                ? StatusCode.DRAIN_CONFIRMING.of(secondsLeft)
+                : StatusCode.DRAIN_WAITING.of(secondsLeft, open.size(), topics.size(), Texts.some(open));
     }
 }

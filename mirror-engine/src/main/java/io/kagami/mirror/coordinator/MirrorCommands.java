@@ -3,7 +3,6 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.LeaderCalls;
@@ -19,61 +18,35 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
 
-/**
- * Validates the topics of start, pause, resume and recover commands and stores their desired state. Stops go to {@link StopCommands}. Used on the
- * mirror's loop only.
- */
-public final class MirrorCommands {
+/** Validates the topics of pause, resume and recover commands and stores their desired state. Used on the mirror's loop only. */
+final class MirrorCommands {
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final PartitionLeaders leaders;
-    private final TopicStarter starter;
     private final Discovery discovery;
     private final Syncs syncs;
-    private final StopCommands stops;
     private final CommandResults outcomes;
 
     MirrorCommands(
-            MirrorContext mirror,
-            SourceCluster source,
-            PartitionLeaders leaders,
-            TopicStarter starter,
-            Discovery discovery,
-            Syncs syncs,
-            StopCommands stops) {
+            MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, Discovery discovery, Syncs syncs) {
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
-        this.starter = starter;
         this.discovery = discovery;
         this.syncs = syncs;
-        this.stops = stops;
         this.outcomes = new CommandResults(mirror, source, leaders);
     }
 
-    public void start(
-            List<String> topics,
-            List<String> exclude,
-            Set<Permit> permits,
-            CompletableFuture<List<TopicResult>> response) {
-        starter.start(
-                topics,
-                exclude,
-                permits,
-                results -> outcomes.started(results, response),
-                response::completeExceptionally);
-    }
-
-    public void pause(List<String> topics, List<String> exclude, CompletableFuture<List<TopicResult>> response) {
+    void pause(List<String> topics, List<String> exclude, CompletableFuture<List<TopicResult>> response) {
         change(topics, exclude, Desired.PAUSED, response);
     }
 
-    public void resume(List<String> topics, List<String> exclude, CompletableFuture<List<TopicResult>> response) {
+    void resume(List<String> topics, List<String> exclude, CompletableFuture<List<TopicResult>> response) {
         change(topics, exclude, Desired.MIRRORING, response);
     }
 
     /** Realigns FAILED partitions. A topic without any is unchanged, which counts as success. */
-    public void recover(
+    void recover(
             List<String> words,
             List<String> exclude,
             Set<Permit> permits,
@@ -169,11 +142,6 @@ public final class MirrorCommands {
         }
         List<String> resumed = to == Desired.MIRRORING ? toChange : List.of();
         propose(toChange, to, Set.of(), response, () -> outcomes.await(resumed, Map.of(), results, response));
-    }
-
-    /** @param warnings receives sentences for the operator before the answer completes */
-    public void stop(StopRequest request, List<String> warnings, CompletableFuture<List<TopicResult>> response) {
-        stops.stop(request, warnings, response);
     }
 
     private void propose(

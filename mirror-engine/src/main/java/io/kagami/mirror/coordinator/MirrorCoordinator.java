@@ -3,9 +3,11 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Stages;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.operation.Operation;
+import io.kagami.mirror.coordinator.operation.Operations;
+import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.StopRequest;
-import io.kagami.mirror.ports.Leadership;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.CoordinatorCalls;
@@ -17,15 +19,18 @@ import io.kagami.mirror.sync.ConfigSync;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
-import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
+import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.SyncNotes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -45,8 +50,10 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     private final StopCommands stops;
     private final MirrorCommands commands;
     private final Descriptions descriptions;
+    private final Operations operations;
 
-    public MirrorCoordinator(MirrorContext mirror, SourceCluster source, MirrorPeers peers, ConfigSync configs) {
+    public MirrorCoordinator(
+            int term, MirrorContext mirror, SourceCluster source, MirrorPeers peers, ConfigSync configs) {
         this.mirror = mirror;
         this.source = source;
         this.leaders = new PartitionLeaders(mirror, peers);
@@ -56,7 +63,8 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.discovery = new Discovery(mirror, source, leaders, starter);
         this.receipts = new Receipts(mirror, source, leaders, syncs, this::onReceipt);
         this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, receipts);
-        this.commands = new MirrorCommands(mirror, source, leaders, starter, discovery, syncs, stops);
+        this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs);
+        this.operations = new Operations(mirror, term, this::command);
         this.descriptions = new Descriptions(mirror, source);
     }
 
@@ -64,6 +72,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         discovery.run();
         receipts.poll();
         syncs.begin();
+        operations.resume();
     }
 
     public void configured() {
@@ -72,57 +81,57 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     }
 
     @Override
-    public CompletionStage<MirrorResponse> start(StopRequest request) {
-        return confirmed(
-                        request.permits(),
-                        results -> commands.start(request.topics(), request.exclude(), request.permits(), results))
-                .thenApply(topics -> new MirrorResponse((short) 0, null, topics, List.of()));
+    public CompletionStage<MirrorOperation> submit(OperationRequest request) {
+        return operations.submit(request);
+    }
+
+    private Runnable command(Operation operation) {
+        return switch (operation.request().kind()) {
+            case START -> new StartCommand(mirror, leaders, starter, operation);
+            case STOP, DRAIN -> stops.command(operation);
+            case UNKNOWN ->
+                throw new Refused(
+                        Errors.UNSUPPORTED_VERSION.code(),
+                        "The mirror's coordinator does not support this operation. Finish the upgrade of all nodes.");
+        };
     }
 
     @Override
-    public CompletionStage<MirrorResponse> stop(StopRequest request) {
-        List<String> warnings = new ArrayList<>();
-        return confirmed(request.permits(), results -> commands.stop(request, warnings, results))
-                .thenApply(topics -> new MirrorResponse((short) 0, null, topics, warnings));
+    public CompletionStage<List<MirrorOperation>> operations(String id) {
+        return CompletableFuture.completedFuture(
+                id == null ? operations.list() : operations.find(id).stream().toList());
     }
 
     @Override
     public CompletionStage<List<TopicResult>> pause(List<String> topics, List<String> exclude) {
-        return confirmed(Set.of(), results -> commands.pause(topics, exclude, results));
+        return onCurrentMetadata(results -> commands.pause(topics, exclude, results));
     }
 
     @Override
     public CompletionStage<List<TopicResult>> resume(List<String> topics, List<String> exclude) {
-        return confirmed(Set.of(), results -> commands.resume(topics, exclude, results));
+        return onCurrentMetadata(results -> commands.resume(topics, exclude, results));
     }
 
     @Override
     public CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Permit> permits) {
-        return confirmed(permits, results -> commands.recover(topics, exclude, permits, results));
+        return onCurrentMetadata(results -> commands.recover(topics, exclude, permits, results));
     }
 
     /** A command that finds nothing to change commits no metadata record, so a deposed coordinator would report success from stale metadata. */
-    private CompletionStage<List<TopicResult>> confirmed(
-            Set<Permit> permits, Consumer<CompletableFuture<List<TopicResult>>> command) {
-        if (permits.contains(Permit.DRY_RUN)) {
-            return Stages.of(command);
-        }
-        int term = mirror.leadership().coordinatorTerm(mirror.name());
-        CompletableFuture<?> barrier = mirror.leadership().catchUp().toCompletableFuture();
-        return Stages.of(command)
-                .thenCompose(results -> results.stream().allMatch(topic -> topic.errorCode() != 0)
-                        ? CompletableFuture.completedFuture(results)
-                        : (barrier.isCompletedExceptionally()
-                                        ? mirror.leadership().catchUp()
-                                        : barrier)
-                                .thenApply(current -> {
-                                    if (term == Leadership.NONE
-                                            || term != mirror.leadership().coordinatorTerm(mirror.name())) {
-                                        throw new Refused(
-                                                Errors.COORDINATOR_NOT_AVAILABLE.code(), "the coordinator has moved");
-                                    }
-                                    return results;
-                                }));
+    private CompletionStage<List<TopicResult>> onCurrentMetadata(
+            Consumer<CompletableFuture<List<TopicResult>>> command) {
+        CompletableFuture<List<TopicResult>> results = new CompletableFuture<>();
+        mirror.onLoop(
+                mirror.leadership().catchUp(),
+                current -> {
+                    try {
+                        command.accept(results);
+                    } catch (Refused e) {
+                        results.completeExceptionally(e);
+                    }
+                },
+                results::completeExceptionally);
+        return results;
     }
 
     @Override
@@ -153,7 +162,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                 Stream.concat(starter.notes().stream(), discovery.notes().stream())
                         .toList(),
                 syncs.held(),
-                Stream.concat(syncs.report().stream(), stops.drains().stream()).toList());
+                Stream.concat(syncs.report().stream(), drains()).toList());
     }
 
     @Override
@@ -164,19 +173,19 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     }
 
     @Override
-    public CompletionStage<PlanClusterMirrorResponse> plan(StopRequest start) {
+    public CompletionStage<PlanClusterMirrorResponse> plan(TopicRequest start) {
         return Stages.of(
                 response -> new StartPlan(mirror, source, leaders::previewTruncation, start, response).begin());
     }
 
     @Override
-    public CompletionStage<CheckClusterMirrorResponse> check(StopRequest request, long maxLagMs) {
+    public CompletionStage<CheckClusterMirrorResponse> check(TopicRequest request, long maxLagMs) {
         return Stages.of(response ->
                 new ReadinessCheck(mirror, source, leaders, syncs, discovery, request, maxLagMs, response).begin());
     }
 
     @Override
-    public CompletionStage<VerifyMirrorTopicsResponse> verify(StopRequest request) {
+    public CompletionStage<VerifyMirrorTopicsResponse> verify(TopicRequest request) {
         return Stages.of(response -> new TopicVerification(mirror, source, leaders, syncs, request, response).begin());
     }
 
@@ -200,6 +209,19 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         return Stages.after(() -> receipts.onWritable(topic));
     }
 
+    private Stream<MirrorSync> drains() {
+        return operations.list().stream()
+                .map(MirrorOperation::waitingFor)
+                .filter(Objects::nonNull)
+                .map(reason -> new MirrorSync(
+                        "drain",
+                        "DRAINING",
+                        null,
+                        -1,
+                        List.of(reason.text()),
+                        new SyncNotes(List.of(reason), List.of(), List.of())));
+    }
+
     private void onReceipt(String topic) {
         stops.onReceipt(topic);
     }
@@ -207,7 +229,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     /** Requests in progress get no response from this coordinator. */
     public void close() {
         discovery.close();
-        stops.close();
+        operations.close();
         receipts.close();
         syncs.close();
     }

@@ -2,11 +2,13 @@ package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.status.PartitionStatus;
@@ -20,46 +22,54 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
 
 /** One stop command until its response: which topics it still covers, and its results so far. Used on the mirror's loop only. */
 final class PendingStop {
     private final MirrorContext mirror;
     private final StopRequest request;
-    private final List<String> warnings;
-    private final CompletableFuture<List<TopicResult>> response;
-    private final List<TopicResult> results = new ArrayList<>();
+    private final Operation operation;
     /** Topics that have a result. */
     private final Set<String> settled = new HashSet<>();
-
-    /** Topics that were active at some time during this command. */
-    private final Set<String> active = new HashSet<>();
 
     private final Set<String> alreadyStopped = new TreeSet<>();
 
     /** @throws Refused if a pattern is invalid, or an exclusion only works as a glob */
-    PendingStop(
-            MirrorContext mirror,
-            StopRequest request,
-            List<String> warnings,
-            CompletableFuture<List<TopicResult>> response) {
+    PendingStop(MirrorContext mirror, Operation operation) {
+        TopicRequest topics = operation.request().selection();
         this.mirror = mirror;
-        this.request = request;
-        this.warnings = warnings;
-        this.response = response;
-        TopicSelection selection = selection();
-        selection.refused().forEach(this::add);
-        selection.topics().stream()
-                .filter(topic -> topic.desired() != Desired.STOPPED)
-                .forEach(topic -> active.add(topic.name()));
+        this.operation = operation;
+        this.request = new StopRequest(
+                topics.topics(),
+                topics.exclude(),
+                topics.permits(),
+                operation.request().timeoutMs());
         List<String> candidates =
                 TopicSelection.of(mirror, request.topics(), List.of()).names();
         Optional<String> error = request.globError(candidates);
         if (error.isPresent()) {
             throw new Refused(Errors.INVALID_REQUEST.code(), error.get());
         }
-        warnings.addAll(request.warnings(candidates));
+        request.warnings(candidates).forEach(this::warn);
+    }
+
+    /** Settles the names that select nothing, and the topics that a resumed operation must not stop any more. */
+    void begin() {
+        TopicSelection selection = selection();
+        selection.refused().forEach(this::add);
+        for (LocalTopic topic : selection.topics()) {
+            if (operation.isResumed() && topic.desired() != Desired.STOPPED) {
+                // An earlier coordinator may have stopped the topic, and an operator started it again.
+                (operation.precedes(topic)
+                                ? Optional.of(TopicResults.superseded(topic.name()))
+                                : operation.expiry(topic.name()))
+                        .ifPresent(this::add);
+            }
+        }
+    }
+
+    Operation operation() {
+        return operation;
     }
 
     StopRequest request() {
@@ -90,7 +100,6 @@ final class PendingStop {
                     ? drainRefusal(topic, statuses)
                     : request.permits().contains(Permit.FORCE) ? null : forceReason(topic, statuses);
             if (refusal == null) {
-                active.add(topic.name());
                 topics.add(topic);
             } else {
                 add(TopicResults.invalidState(topic.name(), refusal));
@@ -101,7 +110,7 @@ final class PendingStop {
 
     private void onStopped(LocalTopic topic) {
         boolean undrained = drains() && !topic.permits().contains(Permit.DRAIN);
-        if (undrained && active.contains(topic.name())) {
+        if (undrained && operation.precedes(topic)) {
             add(TopicResults.invalidState(
                     topic.name(),
                     "the topic was not drained because another command stopped it first; see its receipt"));
@@ -170,7 +179,7 @@ final class PendingStop {
             Optional<LocalTopic> local = mirror.cluster().topic(name);
             String rule = mirror.config().exclude().excludedBy(name);
             if (local.isEmpty() || !mirror.name().equals(local.get().mirror())) {
-                warnings.add("source topic " + name + " is not mirrored: "
+                operation.warn("source topic " + name + " is not mirrored: "
                         + (rule != null
                                 ? "topics.exclude has " + rule
                                 : local.isPresent()
@@ -181,19 +190,11 @@ final class PendingStop {
     }
 
     void warn(String warning) {
-        warnings.add(warning);
+        operation.warn(warning);
     }
 
     void add(TopicResult result) {
         settled.add(result.topic());
-        results.add(result);
-    }
-
-    void respond() {
-        response.complete(List.copyOf(results));
-    }
-
-    void fail(Throwable failure) {
-        response.completeExceptionally(failure);
+        operation.add(result);
     }
 }

@@ -5,7 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.FailoverLag;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -45,7 +45,7 @@ final class ReadinessCheck {
     private final Discovery discovery;
     private final CompletableFuture<CheckClusterMirrorResponse> response;
     private final TopicSelector selected;
-    private final StopRequest request;
+    private final TopicRequest request;
     private final long maxLagMs;
     private final List<MirrorFinding> findings = new ArrayList<>();
     private TopicSelection selection;
@@ -59,7 +59,7 @@ final class ReadinessCheck {
             PartitionLeaders leaders,
             Syncs syncs,
             Discovery discovery,
-            StopRequest request,
+            TopicRequest request,
             long maxLagMs,
             CompletableFuture<CheckClusterMirrorResponse> response) {
         this.leaders = leaders;

@@ -7,7 +7,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.EffectiveConfigs;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -53,7 +53,7 @@ public final class StartPlan {
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final StopRequest request;
+    private final TopicRequest request;
     private final CompletableFuture<PlanClusterMirrorResponse> response;
 
     /** Of its own, so that the plan leaves no notes in describe. */
@@ -72,7 +72,7 @@ public final class StartPlan {
             MirrorContext mirror,
             SourceCluster source,
             ExistingTopicCheck.Previewer previewer,
-            StopRequest request,
+            TopicRequest request,
             CompletableFuture<PlanClusterMirrorResponse> response) {
         this.mirror = mirror;
         this.source = source;
@@ -96,7 +96,7 @@ public final class StartPlan {
     public static void ofNewMirror(
             MirrorContext mirror,
             SourceCluster source,
-            StopRequest request,
+            TopicRequest request,
             CompletableFuture<PlanClusterMirrorResponse> response) {
         TruncationPreview impossible = TruncationPreview.failed(
                 "the mirror does not exist yet; create it without topics.include, then plan again");

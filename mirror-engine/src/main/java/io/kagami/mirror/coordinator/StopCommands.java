@@ -2,6 +2,7 @@ package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Receipt;
@@ -15,26 +16,25 @@ import io.kagami.mirror.status.PartitionLeaders;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.Syncs;
-import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorOperation.State;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Runs stop commands: writes one metadata record for all topics of a command, and responds when each has its receipt. Used on the mirror's loop only. */
 final class StopCommands {
-    /** After this time the command reports what is unfinished; the stop continues. */
-    private static final long TIMEOUT_MS = 30_000;
+    /** After this time without progress, the operation reports what is unfinished; the partitions continue to stop. */
+    private static final long IDLE_MS = 30_000;
+
+    private static final long PROGRESS_MS = 1_000;
     /** How long a stop waits for the successors of failed leaders before it needs {@code --force}. */
     private static final long ELECTION_MS = 12_000;
 
@@ -47,7 +47,6 @@ final class StopCommands {
     private final Syncs syncs;
     private final Receipts receipts;
     private final List<Waiting> waiting = new ArrayList<>();
-    private final Map<PendingStop, DrainRun> drains = new LinkedHashMap<>();
 
     /** @param unfinished the topics that had no receipt when they were last checked */
     private record Waiting(PendingStop stop, Set<String> topics, NavigableSet<String> unfinished) {}
@@ -67,13 +66,17 @@ final class StopCommands {
         this.receipts = receipts;
     }
 
-    void stop(StopRequest request, List<String> warnings, CompletableFuture<List<TopicResult>> response) {
-        PendingStop stop = new PendingStop(mirror, request, warnings, response);
-        if (request.permits().contains(Permit.DRY_RUN)) {
-            syncs.compareGroups(new StopDryRun(mirror, source, leaders, receipts, stop)::start);
-            return;
-        }
-        admit(stop, mirror.executor().elapsedMs() + ELECTION_MS);
+    /** @throws Refused if the request is invalid */
+    Runnable command(Operation operation) {
+        PendingStop stop = new PendingStop(mirror, operation);
+        return () -> {
+            stop.begin();
+            if (operation.request().isDryRun()) {
+                syncs.compareGroups(new StopDryRun(mirror, source, leaders, receipts, stop)::start);
+            } else {
+                admit(stop, mirror.executor().elapsedMs() + ELECTION_MS);
+            }
+        };
     }
 
     private void admit(PendingStop stop, long deadlineMs) {
@@ -87,39 +90,39 @@ final class StopCommands {
                 return;
             }
             if (waits && !mirror.leadership().quorumProblem().isEmpty()) {
-                stop.fail(new Refused(
-                        Errors.NOT_CONTROLLER.code(),
-                        "Nothing was stopped. " + mirror.leadership().quorumProblem()));
+                stop.operation()
+                        .fail(new Refused(
+                                Errors.NOT_CONTROLLER.code(),
+                                "Nothing was stopped. " + mirror.leadership().quorumProblem()));
                 return;
             }
             List<String> topics =
                     stop.admit(statuses).stream().map(LocalTopic::name).toList();
             if (stop.drains() && (!topics.isEmpty() || request.hasPatterns())) {
-                DrainRun drain = new DrainRun(
-                        mirror,
-                        source,
-                        leaders,
-                        discovery,
-                        syncs,
-                        stop,
-                        statuses,
-                        result -> mirror.whenDone(
-                                mirror.ledger().refreshCount(mirror.name()),
-                                counted -> onDrained(stop, result),
-                                failure -> {
-                                    stop.warn("the loss ledger cannot be read: " + Texts.reason(failure));
-                                    onDrained(stop, result);
-                                }));
-                drains.put(stop, drain);
-                drain.start();
+                new DrainRun(
+                                mirror,
+                                source,
+                                leaders,
+                                discovery,
+                                syncs,
+                                stop,
+                                statuses,
+                                result -> countLosses(stop, () -> onDrained(stop, result)))
+                        .start();
             } else {
                 record(stop, topics);
             }
         });
     }
 
+    private void countLosses(PendingStop stop, Runnable then) {
+        mirror.whenDone(mirror.ledger().refreshCount(mirror.name()), counted -> then.run(), failure -> {
+            stop.warn("the loss ledger cannot be read: " + Texts.reason(failure));
+            then.run();
+        });
+    }
+
     private void onDrained(PendingStop stop, DrainRun.Result result) {
-        drains.remove(stop);
         result.refused()
                 .forEach((topic, reason) -> stop.add(new TopicResult(
                         topic,
@@ -156,12 +159,11 @@ final class StopCommands {
                         + Texts.some(ranges));
     }
 
-    /** The progress of the running drains. */
-    List<MirrorSync> drains() {
-        return drains.values().stream().map(DrainRun::progress).toList();
-    }
-
     private void record(PendingStop stop, List<String> topics) {
+        if (stop.operation().hasEnded()) {
+            return;
+        }
+        stop.operation().advance(State.STOPPING, 0, topics.size());
         if (topics.isEmpty()) {
             await(stop, topics);
             return;
@@ -174,7 +176,7 @@ final class StopCommands {
                                 Desired.STOPPED,
                                 stop.request().permits()),
                 done -> await(stop, topics),
-                stop::fail);
+                stop.operation()::fail);
     }
 
     private void await(PendingStop stop, List<String> recorded) {
@@ -183,7 +185,27 @@ final class StopCommands {
         Waiting command = new Waiting(stop, topics, new TreeSet<>(topics));
         waiting.add(command);
         leaders.broadcast(LeaderCalls::applyDesiredStates, this::respondToFinished);
-        mirror.executor().after(TIMEOUT_MS, () -> respond(command));
+        trackProgress(command, -1);
+    }
+
+    /** @param stepsBefore the writable partitions and the receipts so far */
+    private void trackProgress(Waiting command, long stepsBefore) {
+        Operation operation = command.stop().operation();
+        int finished = (int) command.topics().stream().filter(this::isFinished).count();
+        long steps = finished
+                + command.topics().stream()
+                        .flatMap(name -> mirror.cluster().topic(name).stream())
+                        .flatMap(topic -> mirror.partitionsOf(topic).stream())
+                        .filter(mirror.leadership()::released)
+                        .count();
+        if (steps > stepsBefore) {
+            operation.advance(State.STOPPING, finished, command.topics().size());
+        }
+        if (operation.idleMs() >= IDLE_MS) {
+            respond(command);
+        } else if (waiting.contains(command)) {
+            mirror.executor().after(PROGRESS_MS, () -> trackProgress(command, Math.max(steps, stepsBefore)));
+        }
     }
 
     void onReceipt(String topic) {
@@ -220,21 +242,19 @@ final class StopCommands {
         }
         PendingStop stop = command.stop();
         leaders.statuses(command.topics(), statuses -> {
-            command.topics()
-                    .forEach(topic ->
-                            stop.add(result(topic, stop.alreadyStopped().contains(topic), statuses)));
-            stop.respond();
+            command.topics().forEach(topic -> stop.add(result(topic, stop.operation(), statuses)));
+            stop.operation().finish();
         });
     }
 
-    private TopicResult result(String name, boolean already, StatusSnapshot statuses) {
+    private TopicResult result(String name, Operation operation, StatusSnapshot statuses) {
         Optional<LocalTopic> topic = mirror.cluster().topic(name);
         Receipt receipt = topic.map(receipts::of).orElse(null);
         if (receipt != null) {
             String line = ReceiptText.line(receipt);
             String before = "the topic was already stopped at "
                     + Instant.ofEpochMilli(receipt.stoppedAtMs()).truncatedTo(ChronoUnit.SECONDS) + ": ";
-            return new TopicResult(name, (short) 0, already ? before + line : line);
+            return new TopicResult(name, (short) 0, operation.precedes(topic.get()) ? line : before + line);
         }
         if (topic.isEmpty()) {
             return TopicResults.ok(name);
@@ -251,9 +271,5 @@ final class StopCommands {
         String quorum = mirror.leadership().quorumProblem();
         return new TopicResult(
                 name, Errors.REQUEST_TIMED_OUT.code(), quorum.isEmpty() ? missing : missing + ". " + quorum);
-    }
-
-    void close() {
-        drains.values().forEach(DrainRun::cancel);
     }
 }

@@ -68,7 +68,7 @@ final class StopDryRun {
             stop.alreadyStopped().forEach(topic -> add(topic, "the topic is already stopped"));
             reportUnmirrored(sourceTopics);
             topics.forEach(topic -> add(topic.name(), forecast(topic, statuses, ends)));
-            stop.respond();
+            stop.operation().finish();
         });
     }
 

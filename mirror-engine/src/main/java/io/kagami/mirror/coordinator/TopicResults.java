@@ -4,7 +4,6 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.TopicResult;
-import org.apache.kafka.common.protocol.Errors;
 
 /** The common results of a command for one topic. */
 final class TopicResults {
@@ -15,11 +14,15 @@ final class TopicResults {
     }
 
     static TopicResult failed(String topic, Throwable failure) {
-        short code = failure instanceof Refused refused ? refused.errorCode() : Errors.UNKNOWN_SERVER_ERROR.code();
-        return new TopicResult(topic, code, Texts.reason(failure));
+        return new TopicResult(topic, Refused.codeOf(failure), Texts.reason(failure));
     }
 
     static TopicResult invalidState(String topic, String reason) {
         return new TopicResult(topic, MirrorError.INVALID_CLUSTER_MIRROR_STATE.code(), reason);
+    }
+
+    static TopicResult superseded(String topic) {
+        return invalidState(
+                topic, "the topic was changed after this operation began; repeat the command if it should still apply");
     }
 }

@@ -6,6 +6,7 @@ import io.kagami.mirror.core.DiscoveredTopics;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -49,7 +50,19 @@ final class TopicStarter {
     private final AclGate acls;
 
     /** @param acls the gate for the topics that this start creates */
-    private record Start(ClusterMetadata metadata, Set<Permit> permits, AclGate acls) {}
+    private record Start(ClusterMetadata metadata, Set<Permit> permits, AclGate acls, Observer observer) {}
+
+    /** Follows the progress of a start. */
+    interface Observer {
+        default void onSelected(int topics) {}
+
+        /** The result of a topic that must be left as it is. */
+        default Optional<TopicResult> skip(String topic) {
+            return Optional.empty();
+        }
+
+        default void onTopicDone() {}
+    }
 
     TopicStarter(
             MirrorContext mirror,
@@ -75,24 +88,20 @@ final class TopicStarter {
     }
 
     /** The start command. */
-    void start(
-            List<String> words,
-            List<String> exclude,
-            Set<Permit> permits,
-            Consumer<List<TopicResult>> done,
-            Consumer<Throwable> failed) {
+    void start(TopicRequest request, Observer observer, Consumer<List<TopicResult>> done, Consumer<Throwable> failed) {
         source.topicsFor(
-                words,
+                request.topics(),
                 metadata -> {
                     List<TopicResult> refused = new ArrayList<>();
                     List<String> names;
                     try {
-                        names = resolve(words, exclude, metadata, refused);
+                        names = resolve(request.topics(), request.exclude(), metadata, refused);
                     } catch (Refused e) {
                         failed.accept(e);
                         return;
                     }
-                    startAll(names, metadata, permits, results -> {
+                    observer.onSelected(names.size());
+                    startAll(names, metadata, request.permits(), observer, results -> {
                         List<TopicResult> all = new ArrayList<>(results);
                         all.addAll(refused);
                         done.accept(all);
@@ -171,6 +180,15 @@ final class TopicStarter {
 
     /** Starts the topics, a few at a time; {@code done} gets one result each. */
     void startAll(List<String> names, ClusterMetadata metadata, Set<Permit> permits, Consumer<List<TopicResult>> done) {
+        startAll(names, metadata, permits, new Observer() {}, done);
+    }
+
+    private void startAll(
+            List<String> names,
+            ClusterMetadata metadata,
+            Set<Permit> permits,
+            Observer observer,
+            Consumer<List<TopicResult>> done) {
         if (names.isEmpty()) {
             done.accept(List.of());
             return;
@@ -195,7 +213,7 @@ final class TopicStarter {
             syncAcls(
                     clear,
                     permits.contains(Permit.DRY_RUN) ? AclGate.NONE : acls,
-                    gate -> startClear(clear, new Start(metadata, permits, gate), results -> {
+                    gate -> startClear(clear, new Start(metadata, permits, gate, observer), results -> {
                         refused.addAll(results);
                         done.accept(refused);
                     }));
@@ -305,6 +323,7 @@ final class TopicStarter {
                             ? result
                             : new TopicResult(result.topic(), (short) 0, notes));
             running--;
+            start.observer().onTopicDone();
             if (results.size() == all) {
                 done.accept(results);
             } else {
@@ -315,6 +334,11 @@ final class TopicStarter {
 
     private void startOne(
             ClusterMetadata.Topic topic, Map<String, String> configs, Start start, Consumer<TopicResult> done) {
+        Optional<TopicResult> skipped = start.observer().skip(topic.name());
+        if (skipped.isPresent()) {
+            done.accept(skipped.get());
+            return;
+        }
         Set<Permit> permits = start.permits();
         Optional<LocalTopic> local = mirror.cluster().topic(topic.name());
         if (local.isEmpty()) {

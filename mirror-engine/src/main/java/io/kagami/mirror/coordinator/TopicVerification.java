@@ -4,7 +4,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.Windows;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
@@ -58,7 +58,7 @@ final class TopicVerification {
             SourceCluster source,
             PartitionLeaders leaders,
             Syncs syncs,
-            StopRequest request,
+            TopicRequest request,
             CompletableFuture<VerifyMirrorTopicsResponse> response) {
         this.mirror = mirror;
         this.source = source;

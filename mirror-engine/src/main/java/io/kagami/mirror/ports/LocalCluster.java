@@ -2,12 +2,16 @@ package io.kagami.mirror.ports;
 
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StoredOperation;
+import java.io.IOException;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 
 /** The local cluster's metadata. Stages complete when the change is durable and applied, or with a {@link Refused}. */
 public interface LocalCluster {
@@ -48,6 +52,13 @@ public interface LocalCluster {
 
         public short errorCode() {
             return errorCode;
+        }
+
+        /** The error code by which any failure is reported. */
+        public static short codeOf(Throwable failure) {
+            return failure instanceof Refused refused
+                    ? refused.errorCode
+                    : (failure instanceof IOException ? Errors.NETWORK_EXCEPTION : Errors.UNKNOWN_SERVER_ERROR).code();
         }
     }
 
@@ -95,6 +106,12 @@ public interface LocalCluster {
     CompletionStage<LocalTopic> growMirrorTopic(String mirror, String topic, int partitions, int leaderEpoch);
 
     CompletionStage<Void> setDesired(String mirror, Collection<String> topics, Desired desired, Set<Permit> permits);
+
+    /** The mirror's running and recent operations. */
+    List<StoredOperation> operations(String mirror);
+
+    /** Completes with the index of the record. Refused with NOT_COORDINATOR unless the term is that of the mirror's coordinator. */
+    CompletionStage<Long> storeOperation(String mirror, int term, StoredOperation operation);
 
     /** Adds, changes or (null value) removes overrides of a mirror topic. */
     CompletionStage<Void> alterConfigs(String topic, Map<String, String> changes);

@@ -20,14 +20,14 @@ final class Coordination {
     private final MirrorContext mirror;
     private final MirrorCoordinator coordinator;
     private final OpenRequests requests = new OpenRequests();
-    private String loadFailure;
+    private Throwable loadFailure;
     private boolean running;
     private boolean closed;
 
     Coordination(int term, MirrorContext shared, SourceCluster source, ConfigSync configs, MirrorPeers peers) {
         this.term = term;
         this.mirror = shared.with(new TermExecutor(shared.executor()));
-        this.coordinator = new MirrorCoordinator(mirror, source, peers, configs);
+        this.coordinator = new MirrorCoordinator(term, mirror, source, peers, configs);
     }
 
     /** Starts when the offsets that earlier coordinators have synced are loaded. */
@@ -39,7 +39,7 @@ final class Coordination {
                     coordinator.begin();
                 },
                 failure -> {
-                    loadFailure = Texts.reason(failure);
+                    loadFailure = failure;
                     mirror.executor().after(LOAD_RETRY_MS, this::begin);
                 });
     }
@@ -58,10 +58,16 @@ final class Coordination {
 
     /** Returns the coordinator for one call, whose response fails when the term ends. */
     MirrorCoordinator admit(CompletableFuture<?> response) {
+        if (!running
+                && loadFailure instanceof Refused refused
+                && refused.errorCode() == Errors.UNSUPPORTED_VERSION.code()) {
+            throw refused;
+        }
         if (!running) {
             throw new Refused(
                     Errors.COORDINATOR_LOAD_IN_PROGRESS.code(),
-                    "Mirror states are still loading" + (loadFailure == null ? "" : " (" + loadFailure + ")")
+                    "Mirror states are still loading"
+                            + (loadFailure == null ? "" : " (" + Texts.reason(loadFailure) + ")")
                             + "; retry the request.");
         }
         requests.add(response);

@@ -4,13 +4,11 @@ import io.kagami.mirror.MirrorConfig;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorLoop;
 import io.kagami.mirror.coordinator.StartPlan;
-import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.mirror.source.SourceCluster;
-import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
-import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import io.kagami.protocol.client.ClusterClient;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
@@ -20,7 +18,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The requests that only look at mirrors: plans, readiness checks and verifications. Thread-safe. */
+/** The reads of a source that need no coordinator: plans of new mirrors, and the batches for a verification. Thread-safe. */
 public final class Inspections {
     /** Each plan of a new mirror has a thread and connections of its own. */
     private static final int NEW_MIRRORS_AT_ONCE = 4;
@@ -34,12 +32,8 @@ public final class Inspections {
         this.mirrors = mirrors;
     }
 
-    public CompletionStage<PlanClusterMirrorResponse> plan(String mirror, StopRequest start) {
-        return mirrors.atCoordinator(mirror, 0, true, peer -> peer.plan(start));
-    }
-
     /** Plans a mirror that does not exist. Neither the mirror nor its source's cluster id is stored. */
-    public CompletionStage<PlanClusterMirrorResponse> plan(String mirror, MirrorConfig config, StopRequest start) {
+    public CompletionStage<PlanClusterMirrorResponse> plan(String mirror, MirrorConfig config, TopicRequest start) {
         if (!newMirrors.tryAcquire()) {
             return CompletableFuture.failedFuture(new Refused(
                     Errors.THROTTLING_QUOTA_EXCEEDED.code(),
@@ -72,14 +66,6 @@ public final class Inspections {
             loop.post(loop::shutdown);
             newMirrors.release();
         });
-    }
-
-    public CompletionStage<CheckClusterMirrorResponse> check(String mirror, StopRequest topics, long maxLagMs) {
-        return mirrors.atCoordinator(mirror, 0, true, peer -> peer.check(topics, maxLagMs));
-    }
-
-    public CompletionStage<VerifyMirrorTopicsResponse> verify(String mirror, StopRequest topics) {
-        return mirrors.atCoordinator(mirror, 0, true, peer -> peer.verify(topics));
     }
 
     /** @throws Refused if there is no such mirror */

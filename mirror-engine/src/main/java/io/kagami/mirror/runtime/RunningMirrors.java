@@ -9,8 +9,10 @@ import io.kagami.mirror.MirrorMeters;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.ports.LocalCluster;
@@ -21,12 +23,14 @@ import io.kagami.mirror.ports.LossLedger;
 import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.status.CoordinatorCalls;
+import io.kagami.mirror.status.Coordinators;
 import io.kagami.mirror.status.MirrorPeers;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterClient;
@@ -54,10 +58,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** All mirrors of this broker, one {@link MirrorLoop} each. */
-public final class RunningMirrors implements MirrorEngine {
+public final class RunningMirrors implements MirrorEngine, Coordinators {
     private static final Logger LOG = LoggerFactory.getLogger(RunningMirrors.class);
     private static final long CLOSE_WAIT_MS = 5000;
-    /** How long another node may take for a request, in addition to the timeout of a drain. */
+    /** How long another node may take for a request. */
     private static final long FORWARD_TIMEOUT_MS = 120_000;
 
     private final LocalPartitions local;
@@ -285,34 +289,42 @@ public final class RunningMirrors implements MirrorEngine {
         return entry.mirror();
     }
 
-    <T> CompletionStage<T> atCoordinator(
-            String mirror, long timeoutMs, boolean repeatable, Function<CoordinatorCalls, CompletionStage<T>> work) {
+    @Override
+    public <T> CompletionStage<T> atCoordinator(String mirror, Function<CoordinatorCalls, CompletionStage<T>> work) {
+        return atCoordinator(mirror, true, work);
+    }
+
+    private <T> CompletionStage<T> atCoordinator(
+            String mirror, boolean repeatable, Function<CoordinatorCalls, CompletionStage<T>> work) {
         try {
-            return running(mirror).link().call(FORWARD_TIMEOUT_MS + timeoutMs, repeatable, work);
+            return running(mirror).link().call(FORWARD_TIMEOUT_MS, repeatable, work);
         } catch (Refused e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
+    private static MirrorResponse orThrow(MirrorResponse result) {
+        if (result.errorCode() != 0) {
+            throw new Refused(result.errorCode(), result.errorMessage());
+        }
+        return result;
+    }
+
     @Override
     public CompletionStage<List<TopicResult>> start(
             String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
-        return atCoordinator(
-                        mirror,
-                        0,
-                        !permits.contains(Permit.RECOPY),
-                        coordinator -> coordinator.start(new StopRequest(topics, exclude, permits, 0)))
-                .thenApply(MirrorResponse::topics);
+        return run(mirror, OperationRequest.start(MirrorOperation.newId(), new TopicRequest(topics, exclude, permits)))
+                .thenApply(result -> orThrow(result).topics());
     }
 
     @Override
     public CompletionStage<List<TopicResult>> pause(String mirror, List<String> topics, List<String> exclude) {
-        return atCoordinator(mirror, 0, true, coordinator -> coordinator.pause(topics, exclude));
+        return atCoordinator(mirror, coordinator -> coordinator.pause(topics, exclude));
     }
 
     @Override
     public CompletionStage<List<TopicResult>> resume(String mirror, List<String> topics, List<String> exclude) {
-        return atCoordinator(mirror, 0, true, coordinator -> coordinator.resume(topics, exclude));
+        return atCoordinator(mirror, coordinator -> coordinator.resume(topics, exclude));
     }
 
     @Override
@@ -324,7 +336,9 @@ public final class RunningMirrors implements MirrorEngine {
 
     @Override
     public CompletionStage<MirrorResponse> stop(String mirror, StopRequest request) {
-        return atCoordinator(mirror, request.timeoutMs(), true, coordinator -> coordinator.stop(request));
+        TopicRequest selection = new TopicRequest(request.topics(), request.exclude(), request.permits());
+        return run(mirror, OperationRequest.stop(MirrorOperation.newId(), selection, request.timeoutMs()))
+                .thenApply(RunningMirrors::orThrow);
     }
 
     @Override
@@ -332,20 +346,17 @@ public final class RunningMirrors implements MirrorEngine {
             String mirror, List<String> topics, List<String> exclude, Set<Permit> permits) {
         // A repeated recopy would empty the log again. Every other command finds what its first run did.
         return atCoordinator(
-                mirror,
-                0,
-                !permits.contains(Permit.RECOPY),
-                coordinator -> coordinator.recover(topics, exclude, permits));
+                mirror, !permits.contains(Permit.RECOPY), coordinator -> coordinator.recover(topics, exclude, permits));
     }
 
     @Override
     public CompletionStage<MirrorDescription> describe(String mirror, boolean withPartitions) {
-        return atCoordinator(mirror, 0, true, peer -> peer.describe(withPartitions));
+        return atCoordinator(mirror, peer -> peer.describe(withPartitions));
     }
 
     @Override
     public CompletionStage<SourceCheck> checkSource(String mirror) {
-        return atCoordinator(mirror, 0, true, CoordinatorCalls::checkSource);
+        return atCoordinator(mirror, CoordinatorCalls::checkSource);
     }
 
     @Override

@@ -1,14 +1,15 @@
 package io.kagami.mirror.status;
 
+import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
-import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
+import io.kagami.protocol.MirrorOperation;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -18,9 +19,11 @@ import java.util.concurrent.CompletionStage;
  * NOT_COORDINATOR.
  */
 public interface CoordinatorCalls {
-    CompletionStage<MirrorResponse> start(StopRequest request);
+    /** Begins a start, stop or drain unless its id is known. Completes when it ends, or with its progress after a few seconds. */
+    CompletionStage<MirrorOperation> submit(OperationRequest request);
 
-    CompletionStage<MirrorResponse> stop(StopRequest request);
+    /** @param id null for all running and recent operations */
+    CompletionStage<List<MirrorOperation>> operations(String id);
 
     CompletionStage<List<TopicResult>> pause(List<String> topics, List<String> exclude);
 
@@ -33,11 +36,11 @@ public interface CoordinatorCalls {
     /** Evaluates the mirror's filters and ACLs on the source. */
     CompletionStage<SourceCheck> checkSource();
 
-    CompletionStage<PlanClusterMirrorResponse> plan(StopRequest start);
+    CompletionStage<PlanClusterMirrorResponse> plan(TopicRequest start);
 
-    CompletionStage<CheckClusterMirrorResponse> check(StopRequest topics, long maxLagMs);
+    CompletionStage<CheckClusterMirrorResponse> check(TopicRequest topics, long maxLagMs);
 
-    CompletionStage<VerifyMirrorTopicsResponse> verify(StopRequest topics);
+    CompletionStage<VerifyMirrorTopicsResponse> verify(TopicRequest topics);
 
     /** A partition has entered MIRRORING. */
     CompletionStage<Void> mirroringStarted();

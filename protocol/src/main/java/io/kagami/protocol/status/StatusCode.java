@@ -130,6 +130,8 @@ public enum StatusCode {
     COMPACTION_GAP(
             "the partition may contain deleted keys because it was not fetched for longer than delete.retention.ms",
             Remedy.RECOPY),
+    DRAIN_WAITING("{seconds} s left, waiting for {count} of {total} topics: {topics}"),
+    DRAIN_CONFIRMING("{seconds} s left, waiting for the source's confirmation"),
     LEDGER_UNREADABLE("the loss ledger cannot be read, so its entries may be missing here: {reason}"),
     OVERRIDE_REFUSED("topic {topic}: override {config}={value} was not synced: {reason}"),
     TOPICS_EXCLUDED(

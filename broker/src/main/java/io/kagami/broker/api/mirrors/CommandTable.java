@@ -22,6 +22,7 @@ import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
@@ -102,6 +103,11 @@ public final class CommandTable {
                         MirrorGuards::describe,
                         NOT_AUDITED,
                         withAccess(DescribeClusterMirrorsRequest.class, to.mirrors::describe));
+            case DESCRIBE_MIRROR_OPERATIONS ->
+                caughtUp(
+                        onMirror(DESCRIBE),
+                        NOT_AUDITED,
+                        on(DescribeMirrorOperationsRequest.class, to.mirrors::operations));
             case CHECK_CLUSTER_MIRROR ->
                 watched(onMirror(DESCRIBE), NOT_AUDITED, on(MirrorTopicsRequest.class, to.inspections::check));
             case PLAN_CLUSTER_MIRROR ->

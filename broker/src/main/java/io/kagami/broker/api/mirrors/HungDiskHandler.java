@@ -5,7 +5,6 @@ import io.kagami.broker.hang.DiskHang;
 import io.kagami.broker.hang.HungDisks;
 import io.kagami.broker.net.ErrorResponses;
 import io.kagami.broker.net.Session;
-import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
@@ -85,11 +84,7 @@ public final class HungDiskHandler implements Handler {
                 || !topics.options().contains(Permit.DRAIN.option())) {
             return 0;
         }
-        return topics.options().stream()
-                .filter(option -> option.matches(MirrorTopicsRequest.TIMEOUT_OPTION + "\\d{1,9}"))
-                .map(option -> Long.parseLong(option.substring(MirrorTopicsRequest.TIMEOUT_OPTION.length())))
-                .findFirst()
-                .orElse(Drain.WAIT_MS);
+        return MirrorHandler.timeoutMs(topics);
     }
 
     private void watch(PrivateApi api, CompletableFuture<ApiMessage> response, long leftMs) {

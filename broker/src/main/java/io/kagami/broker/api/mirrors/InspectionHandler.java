@@ -5,12 +5,12 @@ import io.kagami.broker.cluster.QuorumHealth;
 import io.kagami.broker.core.cluster.ClusterRules;
 import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.mirror.ConfigAdmission;
-import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.runtime.Inspections;
+import io.kagami.mirror.status.Coordinators;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
@@ -41,6 +41,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public final class InspectionHandler {
     private final Cluster cluster;
+    private final Coordinators coordinators;
     private final Inspections inspections;
     private final ConfigAdmission admission;
     private final Supplier<FullDisks> fullDisks;
@@ -48,11 +49,13 @@ public final class InspectionHandler {
 
     public InspectionHandler(
             Cluster cluster,
+            Coordinators coordinators,
             Inspections inspections,
             ConfigAdmission admission,
             Supplier<FullDisks> fullDisks,
             Function<VerifyMirrorRecordsRequest, CompletionStage<VerifyMirrorRecordsResponse>> records) {
         this.cluster = cluster;
+        this.coordinators = coordinators;
         this.inspections = inspections;
         this.admission = admission;
         this.fullDisks = fullDisks;
@@ -69,10 +72,10 @@ public final class InspectionHandler {
                 PrivateApi.PLAN_CLUSTER_MIRROR,
                 request.start().options(),
                 EnumSet.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY));
-        StopRequest start =
-                new StopRequest(request.start().topics(), request.start().exclude(), permits, Drain.WAIT_MS);
+        TopicRequest start =
+                new TopicRequest(request.start().topics(), request.start().exclude(), permits);
         if (request.configs().isEmpty()) {
-            return inspections.plan(mirror, start);
+            return coordinators.atCoordinator(mirror, coordinator -> coordinator.plan(start));
         }
         ClusterRules.checkNewMirror(cluster.image(), mirror).ifPresent(refusal -> {
             throw new Refused(refusal.errorCode(), refusal.message());
@@ -101,46 +104,45 @@ public final class InspectionHandler {
     }
 
     CompletionStage<CheckClusterMirrorResponse> check(MirrorTopicsRequest request) {
-        List<String> options = request.options();
-        if (options.size() != 1 || !options.get(0).matches(MirrorTopicsRequest.MAX_LAG_OPTION + "\\d{1,15}")) {
+        Long maxLagMs = request.normalized().maxLagMs();
+        if (maxLagMs == null || maxLagMs < 0 || !request.normalized().options().isEmpty()) {
             throw new Refused(
-                    Errors.INVALID_REQUEST.code(),
-                    "A check needs exactly the option " + MirrorTopicsRequest.MAX_LAG_OPTION + "N.");
+                    Errors.INVALID_REQUEST.code(), "A check needs a maxLagMs of 0 or more, and takes no other option.");
         }
-        long maxLagMs = Long.parseLong(options.get(0).substring(MirrorTopicsRequest.MAX_LAG_OPTION.length()));
-        StopRequest topics = selection(request);
-        return inspections.check(request.mirror(), topics, maxLagMs).thenApply(checked -> {
-            List<MirrorFinding> findings = new ArrayList<>(checked.findings());
-            if (!cluster.quorum().problem().isEmpty()) {
-                Notice problem =
-                        StatusCode.QUORUM_UNAVAILABLE.of(cluster.quorum().problem());
-                findings.add(new MirrorFinding(Severity.ERROR, "REPLICAS", null, problem));
-            } else {
-                QuorumHealth.of(cluster)
-                        .failoverRisks(cluster.image().brokers())
-                        .forEach(risk -> findings.add(new MirrorFinding(
-                                Severity.WARNING, "QUORUM", null, StatusCode.QUORUM_AT_RISK.of(risk))));
-            }
-            Predicate<String> selected = TopicSelector.of(topics.topics(), topics.exclude())::matches;
-            FullDisks disks = fullDisks.get();
-            FailoverDisks.check(cluster.image(), disks, request.mirror(), selected)
-                    .ifPresent(findings::add);
-            findings.addAll(FailoverReplicas.check(cluster.image(), disks, request.mirror(), selected));
-            return new CheckClusterMirrorResponse(
-                    (short) 0, null, checked.topics(), checked.partitions(), checked.lagMs(), findings);
-        });
+        TopicRequest topics = selection(request);
+        return coordinators
+                .atCoordinator(request.mirror(), coordinator -> coordinator.check(topics, maxLagMs))
+                .thenApply(checked -> {
+                    List<MirrorFinding> findings = new ArrayList<>(checked.findings());
+                    if (!cluster.quorum().problem().isEmpty()) {
+                        Notice problem = StatusCode.QUORUM_UNAVAILABLE.of(
+                                cluster.quorum().problem());
+                        findings.add(new MirrorFinding(Severity.ERROR, "REPLICAS", null, problem));
+                    } else {
+                        QuorumHealth.of(cluster)
+                                .failoverRisks(cluster.image().brokers())
+                                .forEach(risk -> findings.add(new MirrorFinding(
+                                        Severity.WARNING, "QUORUM", null, StatusCode.QUORUM_AT_RISK.of(risk))));
+                    }
+                    Predicate<String> selected = TopicSelector.of(topics.topics(), topics.exclude())::matches;
+                    FullDisks disks = fullDisks.get();
+                    FailoverDisks.check(cluster.image(), disks, request.mirror(), selected)
+                            .ifPresent(findings::add);
+                    findings.addAll(FailoverReplicas.check(cluster.image(), disks, request.mirror(), selected));
+                    return new CheckClusterMirrorResponse(
+                            (short) 0, null, checked.topics(), checked.partitions(), checked.lagMs(), findings);
+                });
     }
 
     CompletionStage<VerifyMirrorTopicsResponse> verify(MirrorTopicsRequest request) {
         MirrorHandler.permits(PrivateApi.VERIFY_MIRROR_TOPICS, request.options(), Set.of());
-        return inspections.verify(request.mirror(), selection(request));
+        return coordinators.atCoordinator(request.mirror(), coordinator -> coordinator.verify(selection(request)));
     }
 
-    private static StopRequest selection(MirrorTopicsRequest request) {
-        return new StopRequest(
+    private static TopicRequest selection(MirrorTopicsRequest request) {
+        return new TopicRequest(
                 request.topics().isEmpty() ? List.of(TopicSelector.ALL) : request.topics(),
                 request.exclude(),
-                Set.of(),
-                Drain.WAIT_MS);
+                Set.of());
     }
 }

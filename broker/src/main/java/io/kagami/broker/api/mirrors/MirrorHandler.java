@@ -14,9 +14,11 @@ import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.status.Coordinators;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
@@ -24,6 +26,8 @@ import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
+import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
@@ -32,6 +36,7 @@ import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.MirroredCut;
 import io.kagami.protocol.MirrorMessages.MirroredPosition;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.acl.AclResource;
 import java.util.ArrayList;
@@ -39,6 +44,7 @@ import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -54,17 +60,20 @@ import org.slf4j.LoggerFactory;
  */
 public final class MirrorHandler {
     private static final Logger LOG = LoggerFactory.getLogger(MirrorHandler.class);
+    private static final long TIMEOUT_MS_MAX = 999_999_999;
 
     private final Cluster cluster;
     private final CurrentImage currentImage;
     private final MirrorEngine engine;
+    private final Coordinators coordinators;
     private final ConfigAdmission admission;
 
-    public MirrorHandler(Cluster cluster, MirrorEngine engine, ConfigAdmission admission) {
+    public MirrorHandler(Cluster cluster, MirrorEngine engine, Coordinators coordinators, ConfigAdmission admission) {
         this.admission = admission;
         this.cluster = cluster;
         this.currentImage = new CurrentImage(cluster);
         this.engine = engine;
+        this.coordinators = coordinators;
     }
 
     CompletionStage<MirrorResponse> start(MirrorTopicsRequest request) {
@@ -75,7 +84,10 @@ public final class MirrorHandler {
                 Permit.FROM_SCRATCH,
                 Permit.RECOPY,
                 Permit.DRY_RUN);
-        return sorted(engine.start(request.mirror(), request.topics(), request.exclude(), permits));
+        return coordinators.run(
+                request.mirror(),
+                OperationRequest.start(
+                        operationId(request), new TopicRequest(request.topics(), request.exclude(), permits)));
     }
 
     CompletionStage<MirrorResponse> pause(MirrorTopicsRequest request) {
@@ -100,46 +112,51 @@ public final class MirrorHandler {
     }
 
     CompletionStage<MirrorResponse> stop(MirrorTopicsRequest request) {
-        requireTopics(request);
-        List<String> options = new ArrayList<>();
-        long timeoutMs = Drain.WAIT_MS;
-        for (String option : request.options()) {
-            if (option.matches(MirrorTopicsRequest.TIMEOUT_OPTION + "\\d{1,9}")) {
-                timeoutMs = Long.parseLong(option.substring(MirrorTopicsRequest.TIMEOUT_OPTION.length()));
-            } else {
-                options.add(option);
-            }
-        }
-        Set<Permit> permits =
-                permits(PrivateApi.STOP_MIRROR_TOPICS, options, EnumSet.of(Permit.FORCE, Permit.DRAIN, Permit.DRY_RUN));
-        return engine.stop(request.mirror(), new StopRequest(request.topics(), request.exclude(), permits, timeoutMs))
-                .thenApply(response -> sorted(response.topics(), response.warnings()));
+        Set<Permit> permits = validate(
+                PrivateApi.STOP_MIRROR_TOPICS, request.normalized(), Permit.FORCE, Permit.DRAIN, Permit.DRY_RUN);
+        long timeoutMs = timeoutMs(request);
+        require(
+                timeoutMs >= 0 && timeoutMs <= TIMEOUT_MS_MAX,
+                "The timeout must be between 0 and " + TIMEOUT_MS_MAX + " ms.");
+        TopicRequest selection = new TopicRequest(request.topics(), request.exclude(), permits);
+        return coordinators.run(request.mirror(), OperationRequest.stop(operationId(request), selection, timeoutMs));
+    }
+
+    static long timeoutMs(MirrorTopicsRequest drain) {
+        return Objects.requireNonNullElse(drain.normalized().timeoutMs(), Drain.WAIT_MS);
+    }
+
+    private static String operationId(MirrorTopicsRequest request) {
+        String id = Objects.requireNonNullElseGet(request.operationId(), MirrorOperation::newId);
+        require(
+                id.matches("[\\w-]{1,64}"),
+                "An operation id must have 1 to 64 letters, digits, hyphens or underscores.");
+        return id;
+    }
+
+    CompletionStage<DescribeMirrorOperationsResponse> operations(DescribeMirrorOperationsRequest request) {
+        return coordinators
+                .atCoordinator(request.mirror(), coordinator -> coordinator.operations(request.operationId()))
+                .thenApply(operations -> new DescribeMirrorOperationsResponse((short) 0, null, operations));
     }
 
     private static Set<Permit> validate(PrivateApi api, MirrorTopicsRequest request, Permit... possible) {
-        requireTopics(request);
+        require(!request.topics().isEmpty(), "No topics were specified: pass topic names, patterns or all.");
         return permits(api, request.options(), Set.of(possible));
     }
 
-    private static void requireTopics(MirrorTopicsRequest request) {
-        if (request.topics().isEmpty()) {
-            throw new Refused(
-                    Errors.INVALID_REQUEST.code(), "No topics were specified: pass topic names, patterns or all.");
+    private static void require(boolean valid, String otherwise) {
+        if (!valid) {
+            throw new Refused(Errors.INVALID_REQUEST.code(), otherwise);
         }
     }
 
     private static CompletionStage<MirrorResponse> sorted(CompletionStage<List<TopicResult>> results) {
-        return results.thenApply(topics -> sorted(topics, List.of()));
-    }
-
-    private static MirrorResponse sorted(List<TopicResult> results, List<String> warnings) {
-        return new MirrorResponse(
+        return results.thenApply(topics -> new MirrorResponse(
                 (short) 0,
                 null,
-                results.stream()
-                        .sorted(Comparator.comparing(TopicResult::topic))
-                        .toList(),
-                warnings);
+                topics.stream().sorted(Comparator.comparing(TopicResult::topic)).toList(),
+                List.of()));
     }
 
     static Set<Permit> permits(PrivateApi api, List<String> options, Set<Permit> possible) {
@@ -171,11 +188,7 @@ public final class MirrorHandler {
                 .addKeyValue("reason", cause.toString())
                 .log("A mirror request failed");
         String text = cause.getMessage() == null ? cause.toString() : cause.getMessage();
-        return new Refused(
-                cause instanceof java.io.IOException
-                        ? Errors.NETWORK_EXCEPTION.code()
-                        : Errors.UNKNOWN_SERVER_ERROR.code(),
-                text);
+        return new Refused(Refused.codeOf(cause), text);
     }
 
     CompletionStage<MirrorResponse> create(CreateClusterMirrorRequest request) {

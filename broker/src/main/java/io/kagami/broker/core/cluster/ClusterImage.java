@@ -73,4 +73,19 @@ public interface ClusterImage {
         TopicImage found = topics().get(topic);
         return found == null ? 0 : found.partitions();
     }
+
+    default OperationTable operations() {
+        return OperationTable.EMPTY;
+    }
+
+    /** The partition of {@code __mirror_state} whose leader is the mirror's coordinator. */
+    default Optional<PartitionImage> coordinatorShard(String mirror) {
+        return Optional.ofNullable(topics().get(OwnTopics.MIRROR_STATE))
+                .map(topic -> topic.partition(Math.floorMod(mirror.hashCode(), topic.partitions())));
+    }
+
+    /** Changes whenever the mirror gets a new coordinator; -1 before the first. */
+    default int coordinatorTerm(String mirror) {
+        return coordinatorShard(mirror).map(PartitionImage::electedEpoch).orElse(-1);
+    }
 }

@@ -2,6 +2,7 @@ package io.kagami.broker.core.cluster;
 
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StoredOperation;
 import io.kagami.protocol.acl.Acl;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,7 @@ public sealed interface ClusterRecord
                 ClusterRecord.MirrorDeleted,
                 ClusterRecord.TopicAdopted,
                 ClusterRecord.DesiredSet,
+                ClusterRecord.OperationStored,
                 ClusterRecord.ProducerIdsAllocated,
                 ClusterRecord.ProducerIdsRaised,
                 ClusterRecord.SecurityChange,
@@ -151,4 +153,7 @@ public sealed interface ClusterRecord
 
     /** A null value removes the quota with that key. */
     record QuotasChanged(QuotaEntity entity, Map<String, String> changes) implements SecurityChange {}
+
+    /** @param term of the mirror's coordinator that proposes it */
+    record OperationStored(String mirror, int term, StoredOperation operation) implements ClusterRecord {}
 }

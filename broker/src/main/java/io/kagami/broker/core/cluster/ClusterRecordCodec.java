@@ -9,6 +9,7 @@ import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochsRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
+import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsAllocated;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
@@ -70,6 +71,8 @@ public final class ClusterRecordCodec {
         } else if (record instanceof DesiredSet r) {
             out.string(r.mirror()).list(r.topics(), out::string).int8(desiredValue(r.desired()));
             write(out, r.permits());
+        } else if (record instanceof OperationStored r) {
+            OperationTable.write(out.string(r.mirror()).int32(r.term()), r.operation());
         } else if (record instanceof LeaderEpochsRaised r) {
             out.list(
                     r.raises(),
@@ -159,6 +162,8 @@ public final class ClusterRecordCodec {
             return 20;
         } else if (record instanceof SubscriptionChanged) {
             return 21;
+        } else if (record instanceof OperationStored) {
+            return 27;
         } else if (record instanceof ClusterRecord.SecurityChange r) {
             return SecurityCodec.typeOf(r);
         } else if (record instanceof ReplicationChange r) {
@@ -205,6 +210,7 @@ public final class ClusterRecordCodec {
             case 26 ->
                 new TopicGrown(
                         in.uuid(), in.int32(), in.list(in::int32), in.int8() != 0, in.list(() -> in.list(in::int32)));
+            case 27 -> new OperationStored(in.string(), in.int32(), OperationTable.readOperation(in));
             case SecurityCodec.ACLS, SecurityCodec.CREDENTIALS, SecurityCodec.QUOTAS -> SecurityCodec.read(type, in);
             default ->
                 throw new IllegalStateException("unknown type of metadata record: " + type

@@ -10,6 +10,7 @@ import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochsRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
+import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsAllocated;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceIdsLearned;
@@ -111,6 +112,8 @@ public final class ClusterRules {
             return topicAdopted(state, r);
         } else if (record instanceof DesiredSet r) {
             return desiredSet(state, r);
+        } else if (record instanceof OperationStored r) {
+            return state.mirrors().containsKey(r.mirror()) ? OperationTable.check(state, r) : unknownMirror(r.mirror());
         } else if (record instanceof LeaderEpochsRaised r) {
             return leaderEpochsRaised(r);
         } else if (record instanceof ProducerIdsAllocated r) {

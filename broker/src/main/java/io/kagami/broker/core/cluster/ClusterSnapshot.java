@@ -12,7 +12,7 @@ import org.apache.kafka.common.Uuid;
 /** A whole {@link ClusterState} as bytes: {@code int16 version | fields}; sorted, so that equal states give equal bytes. */
 public final class ClusterSnapshot {
     private static final short VERSION = 10;
-    /** Has no directory stamps, lost replicas or incidents. It is still written while a cluster has nodes that cannot read a later one. */
+    /** Has no directory stamps, lost replicas, incidents or operations. It is still written while a cluster has nodes that cannot read a later one. */
     private static final short VERSION_9 = 9;
     /** Has no {@link Mirroring} either, and is written for the same reason. */
     private static final short VERSION_8 = 8;
@@ -54,6 +54,7 @@ public final class ClusterSnapshot {
         ReplicationCodec.write(out, state.brokers(), version >= VERSION);
         if (version >= VERSION) {
             state.incidents().write(out);
+            state.operations().write(out);
         }
         return out.toBytes();
     }
@@ -111,7 +112,8 @@ public final class ClusterSnapshot {
                     nextProducerId,
                     producerIdsPassed,
                     retired,
-                    version >= VERSION ? Incidents.read(in) : Incidents.NONE);
+                    version >= VERSION ? Incidents.read(in) : Incidents.NONE,
+                    version >= VERSION ? OperationTable.read(in) : OperationTable.EMPTY);
         } catch (BufferUnderflowException | IllegalArgumentException e) {
             throw new IllegalStateException("the metadata snapshot cannot be read: " + e, e);
         }

@@ -9,6 +9,7 @@ import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochsRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
+import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsAllocated;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
@@ -43,22 +44,7 @@ public final class ClusterState implements ClusterImage {
     /** With names some 500 kB; a topic that comes back after more deletions is taken for a new one. */
     public static final int RETIRED_MAX = 10_000;
 
-    public static final ClusterState EMPTY = new ClusterState(
-            0,
-            null,
-            ChunkedMap.empty(),
-            ChunkedMap.empty(),
-            ChunkedMap.empty(),
-            ChunkedMap.empty(),
-            Map.of(),
-            Map.of(),
-            Map.of(),
-            Map.of(),
-            SecurityState.EMPTY,
-            Brokers.NONE,
-            0,
-            0,
-            Incidents.NONE);
+    public static final ClusterState EMPTY = new Change().result();
 
     private final long index;
     private final String clusterId;
@@ -77,41 +63,28 @@ public final class ClusterState implements ClusterImage {
     private final long nextProducerId;
     private final long producerIdsPassed;
     private final Incidents incidents;
+    private final OperationTable operations;
 
     /** Counted when it is first asked for, maybe by several threads: each new topic of a request asks again. */
     private int partitions = -1;
 
-    private ClusterState(
-            long index,
-            String clusterId,
-            ChunkedMap<String, TopicImage> topics,
-            ChunkedMap<Uuid, String> names,
-            ChunkedMap<String, String> namesByLikeness,
-            ChunkedMap<Uuid, RetiredTopic> retired,
-            Map<String, MirrorSpec> mirrors,
-            Map<String, Map<String, String>> brokerConfigs,
-            Map<String, Map<String, String>> groupConfigs,
-            Map<String, Map<String, String>> subscriptions,
-            SecurityState security,
-            Brokers brokers,
-            long nextProducerId,
-            long producerIdsPassed,
-            Incidents incidents) {
-        this.index = index;
-        this.clusterId = clusterId;
-        this.topics = topics;
-        this.names = names;
-        this.namesByLikeness = namesByLikeness;
-        this.retired = retired;
-        this.mirrors = mirrors;
-        this.brokerConfigs = brokerConfigs;
-        this.groupConfigs = groupConfigs;
-        this.subscriptions = subscriptions;
-        this.security = security;
-        this.brokers = brokers;
-        this.nextProducerId = nextProducerId;
-        this.producerIdsPassed = producerIdsPassed;
-        this.incidents = incidents;
+    private ClusterState(Change change) {
+        this.index = change.index;
+        this.clusterId = change.clusterId;
+        this.topics = change.topics;
+        this.names = change.names;
+        this.namesByLikeness = change.namesByLikeness;
+        this.retired = change.retired;
+        this.mirrors = change.mirrors;
+        this.brokerConfigs = change.brokerConfigs;
+        this.groupConfigs = change.groupConfigs;
+        this.subscriptions = change.subscriptions;
+        this.security = change.security;
+        this.brokers = change.brokers;
+        this.nextProducerId = change.nextProducerId;
+        this.producerIdsPassed = change.producerIdsPassed;
+        this.incidents = change.incidents;
+        this.operations = change.operations;
     }
 
     /** What applying a record gave: the next state, and why it equals the last one but for its index when the rules refused. */
@@ -198,6 +171,11 @@ public final class ClusterState implements ClusterImage {
         return incidents;
     }
 
+    @Override
+    public OperationTable operations() {
+        return operations;
+    }
+
     List<TopicImage> topicsOf(String mirror) {
         return topics.values().stream().filter(t -> mirror.equals(t.mirror())).toList();
     }
@@ -231,7 +209,8 @@ public final class ClusterState implements ClusterImage {
             long nextProducerId,
             long producerIdsPassed,
             Map<Uuid, RetiredTopic> retired,
-            Incidents incidents) {
+            Incidents incidents,
+            OperationTable operations) {
         Change change = new Change(EMPTY, index);
         retired.forEach((id, topic) -> change.retired = change.retired.with(id, topic));
         change.clusterId = clusterId;
@@ -243,6 +222,7 @@ public final class ClusterState implements ClusterImage {
         change.brokers = brokers;
         change.producerIdsPassed = producerIdsPassed;
         change.incidents = incidents;
+        change.operations = operations;
         topics.forEach(change::put);
         mirrors.forEach(change::put);
         return change.result();
@@ -256,19 +236,24 @@ public final class ClusterState implements ClusterImage {
     private static final class Change {
         private final long index;
         private String clusterId;
-        private ChunkedMap<String, TopicImage> topics;
-        private ChunkedMap<Uuid, String> names;
-        private ChunkedMap<String, String> namesByLikeness;
-        private ChunkedMap<Uuid, RetiredTopic> retired;
-        private Map<String, MirrorSpec> mirrors;
-        private Map<String, Map<String, String>> brokerConfigs;
-        private Map<String, Map<String, String>> groupConfigs;
-        private Map<String, Map<String, String>> subscriptions;
-        private SecurityState security;
-        private Brokers brokers;
+        private ChunkedMap<String, TopicImage> topics = ChunkedMap.empty();
+        private ChunkedMap<Uuid, String> names = ChunkedMap.empty();
+        private ChunkedMap<String, String> namesByLikeness = ChunkedMap.empty();
+        private ChunkedMap<Uuid, RetiredTopic> retired = ChunkedMap.empty();
+        private Map<String, MirrorSpec> mirrors = Map.of();
+        private Map<String, Map<String, String>> brokerConfigs = Map.of();
+        private Map<String, Map<String, String>> groupConfigs = Map.of();
+        private Map<String, Map<String, String>> subscriptions = Map.of();
+        private SecurityState security = SecurityState.EMPTY;
+        private Brokers brokers = Brokers.NONE;
         private long nextProducerId;
         private long producerIdsPassed;
-        private Incidents incidents;
+        private Incidents incidents = Incidents.NONE;
+        private OperationTable operations = OperationTable.EMPTY;
+
+        Change() {
+            this.index = 0;
+        }
 
         Change(ClusterState from, long index) {
             this.index = index;
@@ -286,25 +271,11 @@ public final class ClusterState implements ClusterImage {
             this.nextProducerId = from.nextProducerId;
             this.producerIdsPassed = from.producerIdsPassed;
             this.incidents = from.incidents;
+            this.operations = from.operations;
         }
 
         ClusterState result() {
-            return new ClusterState(
-                    index,
-                    clusterId,
-                    topics,
-                    names,
-                    namesByLikeness,
-                    retired,
-                    mirrors,
-                    brokerConfigs,
-                    groupConfigs,
-                    subscriptions,
-                    security,
-                    brokers,
-                    nextProducerId,
-                    producerIdsPassed,
-                    incidents);
+            return new ClusterState(this);
         }
 
         void make(ClusterRecord record) {
@@ -372,6 +343,7 @@ public final class ClusterState implements ClusterImage {
                 String heir =
                         source != null && brokers.tracksDamage() ? AclOwners.deletedMirrorOf(source) : AclOwners.MANUAL;
                 deleteMirror(r.name());
+                operations = operations.replace(r.name(), null);
                 security = security.with(security.acls().withoutMirror(r.name(), heir));
             } else if (record instanceof ClusterRecord.SecurityChange r) {
                 security = security.apply(r);
@@ -385,6 +357,8 @@ public final class ClusterState implements ClusterImage {
                     }
                     put(withMirror(topic, topic.mirror(), r.desired(), topic.sourceTopicId(), index, r.permits()));
                 });
+            } else if (record instanceof OperationStored r) {
+                operations = operations.with(r.mirror(), r.operation(), index);
             } else if (record instanceof ProducerIdsAllocated r) {
                 nextProducerId += r.count();
             } else if (record instanceof ProducerIdsRaised r) {

@@ -148,7 +148,9 @@ public final class Recovery {
                 state.nextProducerId() + Math.min(PRODUCER_ID_GAP, (Long.MAX_VALUE - state.nextProducerId()) / 2),
                 state.producerIdsPassed(),
                 state.retired(),
-                incidents);
+                incidents,
+                // The lost records may have ended any operation, so none is resumed.
+                OperationTable.EMPTY);
     }
 
     /**

@@ -4,7 +4,6 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.coordinator.CurrentImage;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.Leaderless;
-import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.mirror.ports.Leadership;
@@ -68,25 +67,21 @@ public record ClusterLeadership(Cluster cluster, CurrentImage currentImage) impl
         return image(partition).filter(image -> !image.mirroring().readOnly()).isPresent();
     }
 
-    private Optional<PartitionImage> shardOf(String mirror) {
-        return Optional.ofNullable(cluster.image().topics().get(OwnTopics.MIRROR_STATE))
-                .map(topic -> topic.partition(Math.floorMod(mirror.hashCode(), topic.partitions())));
-    }
-
     @Override
     public int coordinator(String mirror) {
-        return shardOf(mirror).map(this::leaderOf).orElse(NONE);
+        return cluster.image().coordinatorShard(mirror).map(this::leaderOf).orElse(NONE);
     }
 
     @Override
     public int coordinatorTerm(String mirror) {
-        return shardOf(mirror).map(this::tenureOf).orElse(NONE);
+        return cluster.image().coordinatorShard(mirror).map(this::tenureOf).orElse(NONE);
     }
 
     @Override
     public String coordinatorRemedy(String mirror) {
         return Leaderless.remedy(
-                shardOf(mirror).stream().toList(), cluster.image().brokers());
+                cluster.image().coordinatorShard(mirror).stream().toList(),
+                cluster.image().brokers());
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
 import io.kagami.broker.core.cluster.ClusterRules;
 import io.kagami.broker.core.cluster.OwnTopics;
@@ -14,6 +15,7 @@ import io.kagami.broker.partition.CleaningGate;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.LocalCluster;
@@ -234,6 +236,21 @@ public final class ClusterMetadataPort implements LocalCluster {
     public CompletionStage<Void> setDesired(
             String mirror, Collection<String> topics, Desired desired, Set<Permit> permits) {
         return cluster.setDesired(mirror, topics, desired, permits).thenApply(image -> null);
+    }
+
+    @Override
+    public List<StoredOperation> operations(String mirror) {
+        return cluster.image().operations().of(mirror);
+    }
+
+    @Override
+    public CompletionStage<Long> storeOperation(String mirror, int term, StoredOperation operation) {
+        // A node of an earlier release cannot read the record. It may be dead, so a failover must not wait for its
+        // upgrade.
+        CompletionStage<ClusterImage> stored = cluster.image().brokers().tracksDamage()
+                ? cluster.storeOperation(new OperationStored(mirror, term, operation))
+                : cluster.barrier();
+        return stored.thenApply(ClusterImage::index);
     }
 
     @Override

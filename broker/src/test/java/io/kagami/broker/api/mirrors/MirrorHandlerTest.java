@@ -14,8 +14,11 @@ import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.status.CoordinatorCalls;
+import io.kagami.mirror.status.Coordinators;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
@@ -37,6 +40,7 @@ import io.kagami.protocol.Request;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -45,6 +49,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.Errors;
@@ -57,11 +62,28 @@ class MirrorHandlerTest {
     @TempDir
     Path directory;
 
+    private final AgreeableEngine engine = new AgreeableEngine();
     private RaftCluster cluster;
     private CommandTable commands;
 
     /** Answers every command with success, and knows no mirror. */
-    private static final class AgreeableEngine implements MirrorEngine {
+    private static final class AgreeableEngine implements MirrorEngine, Coordinators {
+        final List<OperationRequest> operations = new ArrayList<>();
+
+        @Override
+        public <T> CompletionStage<T> atCoordinator(
+                String mirror, Function<CoordinatorCalls, CompletionStage<T>> work) {
+            return CompletableFuture.failedFuture(
+                    new Refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror."));
+        }
+
+        @Override
+        public CompletionStage<MirrorResponse> run(String mirror, OperationRequest request) {
+            operations.add(request);
+            return start(mirror, request.selection().topics(), List.of(), Set.of())
+                    .thenApply(topics -> new MirrorResponse((short) 0, null, topics, List.of()));
+        }
+
         @Override
         public void check(String mirror, Map<String, String> configs) {
             MirrorConfig.parse(configs);
@@ -122,7 +144,7 @@ class MirrorHandlerTest {
     @BeforeEach
     void start() {
         cluster = RaftCluster.start(directory, 1, null, InstantSource.system(), failure -> {});
-        MirrorHandler handler = new MirrorHandler(cluster, new AgreeableEngine(), Admissions.in(directory));
+        MirrorHandler handler = new MirrorHandler(cluster, engine, engine, Admissions.in(directory));
         commands = new CommandTable(
                 cluster, unwatched -> unwatched, "TEST", new CommandTable.Handlers(handler, null, null, null, null));
     }
@@ -241,5 +263,21 @@ class MirrorHandlerTest {
                 PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
                 new DescribeClusterMirrorsRequest(Collections.nCopies(100, "nope")));
         assertThat(described.mirrors()).hasSize(Repeats.RESPONSES_MAX);
+    }
+
+    private short drain(Long timeoutMs, String... options) {
+        MirrorTopicsRequest request =
+                new MirrorTopicsRequest("m", List.of("t"), List.of(), List.of(options), null, timeoutMs, null);
+        return ((MirrorResponse) ask(PrivateApi.STOP_MIRROR_TOPICS, request)).errorCode();
+    }
+
+    @Test
+    void aDrainTakesItsTimeoutFromTheFieldOrTheReleasedOption() {
+        assertThat(List.of(
+                        drain(null, "drain"), drain(null, "drain", "timeout-ms=7"), drain(0L, "drain", "timeout-ms=7")))
+                .containsOnly((short) 0);
+        assertThat(List.of(drain(-1L, "drain"), drain(Long.MAX_VALUE, "drain"), drain(null, "drain", "timeout-ms=x")))
+                .containsOnly(Errors.INVALID_REQUEST.code());
+        assertThat(engine.operations).extracting(OperationRequest::timeoutMs).containsExactly(30_000L, 7L, 0L);
     }
 }

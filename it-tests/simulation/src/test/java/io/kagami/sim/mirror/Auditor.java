@@ -39,6 +39,7 @@ public final class Auditor {
     private final World world;
     private final Source source;
     private final Stores stores = new Stores(this);
+    private final OperationAudit operations = new OperationAudit(this);
     private final Claims claims;
     private final Map<List<?>, ReplicaLog> logs = new HashMap<>();
     private final Map<List<?>, PartitionAudit> partitions = new HashMap<>();
@@ -63,6 +64,7 @@ public final class Auditor {
         this.source = source;
         this.claims = new Claims(this, source);
         world.onImage(this::notePermits);
+        world.onImage(operations::onImage);
         tick();
     }
 
@@ -114,6 +116,10 @@ public final class Auditor {
 
     public Stores stores() {
         return stores;
+    }
+
+    public OperationAudit operations() {
+        return operations;
     }
 
     public Claims claims() {

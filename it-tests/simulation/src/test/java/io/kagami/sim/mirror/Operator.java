@@ -155,7 +155,9 @@ public final class Operator {
     }
 
     public MirrorResponse command(PrivateApi api, MirrorTopicsRequest request) {
-        return send(api, request, MirrorResponse.class);
+        MirrorResponse response = send(api, request, MirrorResponse.class);
+        auditor.operations().onResponse(request.operationId(), response);
+        return response;
     }
 
     public CheckClusterMirrorResponse check(String topics) {
@@ -227,8 +229,7 @@ public final class Operator {
     /** Runs {@code kagami ARGUMENTS --bootstrap-server ...} in a new process. */
     public CliResult cli(String... arguments) {
         String[] line = Stream.concat(
-                        Stream.of(arguments),
-                        Stream.of("--bootstrap-server", String.join(",", world.bootstrapServers())))
+                        Stream.of(arguments), Stream.of("--bootstrap-server", String.join(",", servers())))
                 .toArray(String[]::new);
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
@@ -246,7 +247,14 @@ public final class Operator {
     }
 
     private MirrorTopicsRequest request(String topics, List<String> options) {
-        return new MirrorTopicsRequest(mirror, List.of(topics.split(",", -1)), List.of(), options);
+        return new MirrorTopicsRequest(
+                mirror,
+                List.of(topics.split(",", -1)),
+                List.of(),
+                options,
+                "op-" + auditor.operations().nextNumber(),
+                null,
+                null);
     }
 
     /** Sends the requests of {@code commands} to this node only. */
@@ -262,9 +270,9 @@ public final class Operator {
     public <B extends Body> B send(PrivateApi api, Body request, Class<B> type) {
         auditor.audit();
         world.note(process, api.wireName() + " " + request);
-        List<String> servers = only == null ? world.bootstrapServers() : List.of(only.address(Node.PORT));
+
         ClientOptions options =
-                new ClientOptions(servers, "operator", REQUEST_TIMEOUT, CONNECT_TIMEOUT, -1, FRAME_BYTES_MAX);
+                new ClientOptions(servers(), "operator", REQUEST_TIMEOUT, CONNECT_TIMEOUT, -1, FRAME_BYTES_MAX);
         B response = process.call(() -> {
             try (ClusterClient client = new NettyClusterClient(options, loops);
                     Reply reply = client.sendToAny(PrivateMessages.request(api, request))
@@ -279,5 +287,9 @@ public final class Operator {
         });
         auditor.audit();
         return response;
+    }
+
+    private List<String> servers() {
+        return only == null ? world.bootstrapServers() : List.of(only.address(Node.PORT));
     }
 }

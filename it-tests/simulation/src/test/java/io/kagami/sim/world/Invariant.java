@@ -42,6 +42,8 @@ public enum Invariant {
     HONEST_LAG,
     /** After a drain, the destination equals the source, or the command has named the difference. */
     COMPLETE_DRAIN,
+    /** An operation ends once, with the result that its client was told. */
+    OPERATIONS,
     /** A stop needs no source, and makes the partitions writable from every state. */
     FAILOVER,
     /** After a passed check, a failover succeeds and loses no more than the check has stated. */

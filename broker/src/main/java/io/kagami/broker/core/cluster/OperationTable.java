@@ -1,0 +1,134 @@
+package io.kagami.broker.core.cluster;
+
+import io.kagami.mirror.core.OperationRequest;
+import io.kagami.mirror.core.StoredOperation;
+import io.kagami.mirror.core.TopicRequest;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.MirrorOperation.Kind;
+import io.kagami.protocol.MirrorOperation.State;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The running and recent operations of each mirror, in the order of their last records. Immutable. */
+public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
+    public static final OperationTable EMPTY = new OperationTable(Map.of());
+
+    /** Per mirror. */
+    static final int ENDED_MAX = 20;
+    /** The encoded size of a mirror's running operations, beyond which no other is accepted. */
+    static final int RUNNING_BYTES_MAX = 4 << 20;
+
+    static final int RUNNING_MAX = 1_000;
+
+    public List<StoredOperation> of(String mirror) {
+        return byMirror.getOrDefault(mirror, List.of());
+    }
+
+    /** Null if the record may be applied. */
+    static Refusal check(ClusterState state, ClusterRecord.OperationStored record) {
+        if (state.coordinatorTerm(record.mirror()) != record.term()) {
+            return Refusal.of(Errors.NOT_COORDINATOR, "the mirror has a new coordinator");
+        }
+        List<StoredOperation> running = state.operations().of(record.mirror()).stream()
+                .filter(each -> !each.hasEnded())
+                .toList();
+        ByteWriter out = new ByteWriter();
+        running.forEach(each -> write(out, each));
+        return record.operation().hasEnded()
+                        || (running.size() < RUNNING_MAX && out.toBytes().length < RUNNING_BYTES_MAX)
+                ? null
+                : Refusal.of(
+                        Errors.THROTTLING_QUOTA_EXCEEDED,
+                        "Too many operations of this mirror are running. Retry when some have ended; --operations lists them.");
+    }
+
+    /** The first request and the first result for an id are final, so a proposal can be repeated. */
+    OperationTable with(String mirror, StoredOperation operation, long index) {
+        List<StoredOperation> all = new ArrayList<>(of(mirror));
+        Predicate<StoredOperation> same =
+                each -> each.status().id().equals(operation.status().id());
+        if (all.stream().filter(same).anyMatch(each -> each.hasEnded() || !operation.hasEnded())) {
+            return this;
+        }
+        all.removeIf(same);
+        all.add(new StoredOperation(operation.status(), operation.request(), index));
+        List<StoredOperation> ended =
+                all.stream().filter(StoredOperation::hasEnded).toList();
+        if (ended.size() > ENDED_MAX) {
+            all.remove(ended.get(0));
+        }
+        return replace(mirror, List.copyOf(all));
+    }
+
+    /** @param operations null removes the mirror */
+    OperationTable replace(String mirror, List<StoredOperation> operations) {
+        Map<String, List<StoredOperation>> changed = new TreeMap<>(byMirror);
+        changed.compute(mirror, (name, before) -> operations);
+        return new OperationTable(Collections.unmodifiableMap(changed));
+    }
+
+    void write(ByteWriter out) {
+        out.list(byMirror.keySet(), mirror -> out.string(mirror).list(of(mirror), each -> write(out, each)));
+    }
+
+    static OperationTable read(ByteReader in) {
+        Map<String, List<StoredOperation>> byMirror = new TreeMap<>();
+        in.list(() -> byMirror.put(in.string(), List.copyOf(in.list(() -> readOperation(in)))));
+        return new OperationTable(Collections.unmodifiableMap(byMirror));
+    }
+
+    static void write(ByteWriter out, StoredOperation operation) {
+        MirrorOperation status = operation.status();
+        out.int64(operation.index())
+                .string(status.id())
+                .string(status.kind().name())
+                .int64(status.createdAtMs());
+        out.string(status.state().name()).int32(status.done()).int32(status.total());
+        if (operation.hasEnded()) {
+            MirrorResponse result = status.result();
+            out.int16(result.errorCode()).string(result.errorMessage());
+            out.list(
+                    result.topics(),
+                    each -> out.string(each.topic()).int16(each.errorCode()).string(each.errorMessage()));
+            out.list(result.warnings(), out::string);
+        } else {
+            TopicRequest selection = operation.request().selection();
+            out.list(selection.topics(), out::string).list(selection.exclude(), out::string);
+            ClusterRecordCodec.write(out, selection.permits());
+            out.int64(operation.request().timeoutMs());
+        }
+    }
+
+    static StoredOperation readOperation(ByteReader in) {
+        long index = in.int64();
+        MirrorOperation status = new MirrorOperation(
+                in.string(),
+                Kind.valueOf(in.string()),
+                in.int64(),
+                State.valueOf(in.string()),
+                in.int32(),
+                in.int32(),
+                0,
+                null,
+                null);
+        if (status.state().isFinal()) {
+            MirrorResponse result = new MirrorResponse(
+                    in.int16(),
+                    in.string(),
+                    in.list(() -> new TopicResult(in.string(), in.int16(), in.string())),
+                    in.list(in::string));
+            return new StoredOperation(status.withResult(result), null, index);
+        }
+        TopicRequest selection =
+                new TopicRequest(in.list(in::string), in.list(in::string), ClusterRecordCodec.readPermits(in));
+        return new StoredOperation(
+                status, new OperationRequest(status.id(), status.kind(), selection, in.int64()), index);
+    }
+}

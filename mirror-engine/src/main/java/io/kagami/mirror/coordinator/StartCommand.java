@@ -1,0 +1,92 @@
+package io.kagami.mirror.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.coordinator.operation.Operation;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.status.PartitionLeaders;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorOperation.State;
+import java.util.List;
+import java.util.Optional;
+
+/** Runs one start operation. Used on the mirror's loop only. */
+final class StartCommand implements Runnable, TopicStarter.Observer {
+    private final MirrorContext mirror;
+    private final PartitionLeaders leaders;
+    private final TopicStarter starter;
+    private final Operation operation;
+    private int done;
+    private int total;
+
+    /** @throws Refused if a pattern is invalid */
+    StartCommand(MirrorContext mirror, PartitionLeaders leaders, TopicStarter starter, Operation operation) {
+        this.mirror = mirror;
+        this.leaders = leaders;
+        this.starter = starter;
+        this.operation = operation;
+        TopicRequest selection = operation.request().selection();
+        TopicSelection.selector(
+                selection.topics().stream()
+                        .filter(word -> !TopicSelector.plainName(word))
+                        .toList(),
+                selection.exclude());
+    }
+
+    @Override
+    public void run() {
+        starter.start(operation.request().selection(), this, this::finish, operation::fail);
+    }
+
+    @Override
+    public void onSelected(int topics) {
+        total = topics;
+        operation.advance(State.STARTING, done, total);
+    }
+
+    @Override
+    public void onTopicDone() {
+        operation.advance(State.STARTING, ++done, total);
+    }
+
+    @Override
+    public Optional<TopicResult> skip(String name) {
+        if (operation.hasEnded()) {
+            return Optional.of(TopicResults.invalidState(name, "the operation has ended"));
+        }
+        LocalTopic topic = mirror.cluster().topic(name).orElse(null);
+        if (topic == null) {
+            return Optional.empty();
+        }
+        if (topic.mirror() == null || topic.desired() == Desired.STOPPED) {
+            return operation.precedes(topic) ? Optional.of(TopicResults.superseded(name)) : operation.expiry(name);
+        }
+        boolean startedByPredecessor = operation.isResumed()
+                && operation.precedes(topic)
+                && topic.desired() == Desired.MIRRORING
+                && mirror.name().equals(topic.mirror());
+        return startedByPredecessor ? Optional.of(TopicResults.ok(name)) : Optional.empty();
+    }
+
+    private void finish(List<TopicResult> results) {
+        leaders.statuses(results.stream().map(TopicResult::topic).toList(), statuses -> {
+            for (TopicResult result : results) {
+                List<PartitionStatus> failed = statuses.of(result.topic()).stream()
+                        .filter(part -> part.phase() == Phase.FAILED)
+                        .toList();
+                operation.add(
+                        result.errorCode() != 0 || failed.isEmpty()
+                                ? result
+                                : CommandResults.refused(
+                                        result.topic(),
+                                        "the topic is already mirrored and has failed (use --recover to retry)",
+                                        failed));
+            }
+            operation.finish();
+        });
+    }
+}

@@ -1,0 +1,31 @@
+package io.kagami.mirror.status;
+
+import io.kagami.mirror.Stages;
+import io.kagami.mirror.core.OperationRequest;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/** Reaches the coordinator of any mirror from any node. Thread-safe. */
+public interface Coordinators {
+    /** The call is repeated on the successor if the coordinator fails meanwhile. */
+    <T> CompletionStage<T> atCoordinator(String mirror, Function<CoordinatorCalls, CompletionStage<T>> work);
+
+    /** Completes with the operation's result, however long it runs. */
+    default CompletionStage<MirrorResponse> run(String mirror, OperationRequest request) {
+        return Stages.of(result -> follow(mirror, request, result));
+    }
+
+    private void follow(String mirror, OperationRequest request, CompletableFuture<MirrorResponse> result) {
+        atCoordinator(mirror, coordinator -> coordinator.submit(request)).whenComplete((status, failure) -> {
+            if (failure != null) {
+                result.completeExceptionally(failure);
+            } else if (status.result() != null) {
+                result.complete(status.result());
+            } else {
+                follow(mirror, request, result);
+            }
+        });
+    }
+}
