@@ -1,6 +1,7 @@
 package io.kagami.cli;
 
 import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
@@ -18,12 +19,14 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Answers private mirror calls with what a test has put in, and remembers what it was asked. */
 final class FakeCluster implements ClusterClient {
     final Map<PrivateApi, Body> answers = new EnumMap<>(PrivateApi.class);
+    /** As a broker without operations reads them. Polls for progress are omitted, because their number depends on the time. */
     final List<Body> asked = Collections.synchronizedList(new ArrayList<>());
     /** Answers what Kafka has as well. */
     UnaryOperator<ApiMessage> kafka;
@@ -32,6 +35,12 @@ final class FakeCluster implements ClusterClient {
     boolean dies;
 
     boolean closed;
+    /** With its tagged fields. */
+    volatile MirrorTopicsRequest lastCommand;
+    /** A command gets its response after so many polls for its progress. */
+    final AtomicInteger pollsBeforeResponse = new AtomicInteger();
+
+    private final CompletableFuture<Void> polled = new CompletableFuture<>();
 
     @Override
     public CompletableFuture<Reply> sendToAny(ApiMessage request) {
@@ -41,12 +50,23 @@ final class FakeCluster implements ClusterClient {
         if (!(request instanceof PrivateMessage message)) {
             return CompletableFuture.completedFuture(new Answer(kafka.apply(request)));
         }
-        asked.add(message.body());
+        boolean waits = false;
+        if (message.body() instanceof MirrorTopicsRequest command) {
+            lastCommand = command;
+            waits = pollsBeforeResponse.get() > 0;
+            asked.add(
+                    new MirrorTopicsRequest(command.mirror(), command.topics(), command.exclude(), command.options()));
+        } else if (message.api() != PrivateApi.DESCRIBE_MIRROR_OPERATIONS) {
+            asked.add(message.body());
+        } else if (pollsBeforeResponse.decrementAndGet() == 0) {
+            polled.complete(null);
+        }
         Body answer = answers.get(message.api());
         if (answer == null) {
             return CompletableFuture.failedFuture(new ConnectionClosed("connection refused", null));
         }
-        return CompletableFuture.completedFuture(new Answer(PrivateMessages.response(message.api(), answer)));
+        Reply reply = new Answer(PrivateMessages.response(message.api(), answer));
+        return waits ? polled.thenApply(done -> reply) : CompletableFuture.completedFuture(reply);
     }
 
     private record Answer(ApiMessage body) implements Reply {

@@ -6,6 +6,7 @@ import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
@@ -17,6 +18,7 @@ import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
@@ -296,6 +298,20 @@ class MirrorsCommandTest {
     void aDrainSaysWhatItWaitsForAndShowsTheMirrorOnATerminal(boolean terminal) {
         describe();
         shell.live = terminal;
+        shell.cluster.pollsBeforeResponse.set(2);
+        MirrorOperation draining = new MirrorOperation(
+                "a",
+                MirrorOperation.Kind.DRAIN,
+                0,
+                MirrorOperation.State.DRAINING,
+                1,
+                4,
+                0,
+                null,
+                StatusCode.DRAIN_CONFIRMING.of(9));
+        shell.cluster.answers.put(
+                PrivateApi.DESCRIBE_MIRROR_OPERATIONS,
+                new DescribeMirrorOperationsResponse((short) 0, null, List.of(draining)));
         shell.cluster.answers.put(
                 PrivateApi.STOP_MIRROR_TOPICS,
                 new MirrorResponse((short) 0, null, List.of(new TopicResult("orders", (short) 0, "equal")), List.of()));
@@ -309,6 +325,8 @@ class MirrorsCommandTest {
         }
         assertThat(shell.out()).endsWith("Stopped 1 topic in mirror a-to-b: orders\n  orders: equal\n");
         assertThat(shell.out().contains("2 partitions")).isEqualTo(terminal);
+        assertThat(shell.out().contains("25%  1 of 4")).isEqualTo(terminal);
+        assertThat(shell.cluster.lastCommand.timeoutMs()).isEqualTo(30_000);
     }
 
     @Test

@@ -93,7 +93,7 @@ class ShellInterpreterTest {
         assertThat(clients).hasSize(2);
         assertThat(clients.get(1).security()).isSameAs(clients.get(0).security());
         assertThat(clients.get(0).requestTimeout()).isEqualTo(Duration.ofSeconds(30));
-        assertThat(clients.get(1).requestTimeout()).isEqualTo(Duration.ofSeconds(135));
+        assertThat(clients.get(1).requestTimeout()).isEqualTo(OperationWait.REQUEST_TIMEOUT);
         connection.close();
         assertThat(cluster.closed).isTrue();
     }

@@ -13,7 +13,7 @@ final class ShellRun {
     private final StringWriter outText = new StringWriter();
     private final StringWriter errText = new StringWriter();
 
-    /** With an answer of the last cluster that was called. */
+    /** The request timeout of the last command's first client. */
     Duration patience;
 
     /** Out is a terminal. */
@@ -31,10 +31,11 @@ final class ShellRun {
     int run(String... args) {
         outText.getBuffer().setLength(0);
         errText.getBuffer().setLength(0);
+        patience = null;
         Screen screen =
                 new Screen(new PrintWriter(outText, true), new PrintWriter(errText, true), live, 80, true, false);
         return Shell.commandLine(screen, options -> {
-                    patience = options.requestTimeout();
+                    patience = patience == null ? options.requestTimeout() : patience;
                     return asked;
                 })
                 .execute(args);

@@ -57,7 +57,7 @@ class OperationTableTest {
         return apply(new ClusterRecord.OperationStored("m", state.coordinatorTerm("m"), operation));
     }
 
-    private static StoredOperation running(String id, String topic) {
+    static StoredOperation running(String id, String topic) {
         TopicRequest selection = new TopicRequest(List.of(topic), List.of("x"), Set.of(Permit.DRAIN));
         return new StoredOperation(
                 new MirrorOperation(id, Kind.DRAIN, 7, State.CHECKING, 0, 0, 0, null, null),
