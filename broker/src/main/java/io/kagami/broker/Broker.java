@@ -33,6 +33,7 @@ import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.coordinator.TxnTopic;
 import io.kagami.broker.core.cluster.Brokers;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
+import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochsRaised;
 import io.kagami.broker.core.cluster.ClusterRules;
 import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.disk.DiskLoop;
@@ -320,7 +321,8 @@ public final class Broker implements AutoCloseable {
         List<CompletableFuture<?>> parts = new ArrayList<>();
         for (int from = 0; from < raises.size(); from += ClusterRules.RAISES_MAX) {
             int to = Math.min(raises.size(), from + ClusterRules.RAISES_MAX);
-            parts.add(cluster.raiseLeaderEpochs(raises.subList(from, to)).toCompletableFuture());
+            parts.add(cluster.propose(new LeaderEpochsRaised(raises.subList(from, to)))
+                    .toCompletableFuture());
         }
         return CompletableFuture.allOf(parts.toArray(new CompletableFuture<?>[0]));
     }

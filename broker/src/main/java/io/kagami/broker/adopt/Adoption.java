@@ -247,7 +247,7 @@ public final class Adoption {
                 if (record instanceof TopicCreated topic) {
                     progress.accept("registering " + topic.name());
                 }
-                cluster.change(record).toCompletableFuture().join();
+                cluster.propose(record).toCompletableFuture().join();
             }
         } catch (CompletionException e) {
             Throwable cause = Causes.of(e);

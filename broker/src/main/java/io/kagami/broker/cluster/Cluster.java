@@ -2,18 +2,10 @@ package io.kagami.broker.cluster;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
-import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
-import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
-import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
-import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.SecurityState;
-import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Permit;
 import io.kagami.raft.Quorum;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.apache.kafka.common.Uuid;
@@ -59,8 +51,6 @@ public interface Cluster extends AutoCloseable {
     CompletionStage<ClusterImage> createInternalTopic(
             String name, int partitions, Map<String, String> configs, int replicationFactor);
 
-    CompletionStage<ClusterImage> deleteTopic(Uuid id);
-
     /**
      * The new partitions get as many replicas as the topic's first.
      *
@@ -70,51 +60,14 @@ public interface Cluster extends AutoCloseable {
     /** Adds partitions for a client. */
     CompletionStage<ClusterImage> growTopic(Uuid id, int added, Placement placement);
 
-    CompletionStage<ClusterImage> changeReplication(ReplicationChange change);
+    /** Records that add partitions go through the methods above, which place the replicas. */
+    CompletionStage<ClusterImage> propose(ClusterRecord record);
 
     /** Completes with an image that has every change that was committed before the call. Costs one metadata record. */
     CompletionStage<ClusterImage> barrier();
 
     /** Completes when the listeners have seen the image with this index; at once if they have. */
     CompletionStage<Void> published(long index);
-
-    /** Null values remove an override. */
-    CompletionStage<ClusterImage> alterTopicConfigs(Uuid id, Map<String, String> changes);
-
-    /** As one change; at most {@link io.kagami.broker.core.cluster.ClusterRules#RAISES_MAX}. Partitions that are gone are passed over. */
-    CompletionStage<ClusterImage> raiseLeaderEpochs(List<LeaderEpochRaised> raises);
-
-    CompletionStage<ClusterImage> createMirror(String name, Map<String, String> configs);
-
-    /** Null values remove one. */
-    CompletionStage<ClusterImage> alterMirrorConfigs(String mirror, Map<String, String> changes);
-
-    /** Null values remove one; the broker is named by its id, or by {@link ClusterImage#ALL_BROKERS}. */
-    CompletionStage<ClusterImage> alterBrokerConfigs(String broker, Map<String, String> changes);
-
-    /** Of a consumer group, which need not exist; null values remove one. */
-    CompletionStage<ClusterImage> alterGroupConfigs(String group, Map<String, String> changes);
-
-    /** Of a subscription to metrics of clients, which need not exist; null values remove one. */
-    CompletionStage<ClusterImage> alterSubscription(String name, Map<String, String> changes);
-
-    CompletionStage<ClusterImage> pinSource(String mirror, String sourceClusterId);
-
-    /** Of a mirror whose source had no topic ids before; topics whose id is known already stay as they are. */
-    CompletionStage<ClusterImage> learnSourceIds(String mirror, List<SourceId> ids);
-
-    CompletionStage<ClusterImage> deleteMirror(String name);
-
-    CompletionStage<ClusterImage> storeOperation(OperationStored record);
-
-    /** Puts an existing topic under a mirror, desired MIRRORING. */
-    CompletionStage<ClusterImage> adoptTopic(Uuid id, String mirror, Uuid sourceTopicId, Set<Permit> permits);
-
-    CompletionStage<ClusterImage> setDesired(
-            String mirror, Collection<String> topics, Desired desired, Set<Permit> permits);
-
-    /** No producer id below this one is handed out any more; lower or equal ones change nothing. */
-    CompletionStage<ClusterImage> raiseProducerIds(long nextProducerId);
 
     /** Hands out a durable block; completes with its first id. */
     CompletionStage<Long> allocateProducerIds(int count);

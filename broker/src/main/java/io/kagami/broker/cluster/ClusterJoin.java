@@ -70,7 +70,7 @@ final class ClusterJoin {
 
     private void name(String clusterId) {
         try {
-            await(() -> cluster.change(new ClusterIdSet(clusterId)));
+            await(() -> cluster.propose(new ClusterIdSet(clusterId)));
             LOG.atInfo().addKeyValue("clusterId", clusterId).log("Initialized a new cluster");
         } catch (Refused e) {
             // Another founder was first.
@@ -112,7 +112,7 @@ final class ClusterJoin {
             predecessor = inAnotherDirectory(node);
         }
         try {
-            long epoch = await(() -> cluster.changeReplication(new BrokerRegistered(node, cleanEpoch)))
+            long epoch = await(() -> cluster.propose(new BrokerRegistered(node, cleanEpoch)))
                     .brokers()
                     .epoch(node.id());
             predecessor.ifPresent(replaced -> LOG.warn(

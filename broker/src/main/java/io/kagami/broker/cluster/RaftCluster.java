@@ -3,35 +3,16 @@ package io.kagami.broker.cluster;
 import io.kagami.broker.cluster.IdentityFile.Identity;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
-import io.kagami.broker.core.cluster.ClusterRecord.BrokerConfigChanged;
-import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
-import io.kagami.broker.core.cluster.ClusterRecord.GroupConfigChanged;
-import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochsRaised;
-import io.kagami.broker.core.cluster.ClusterRecord.MirrorConfigChanged;
-import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
-import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
-import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsAllocated;
-import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
-import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
-import io.kagami.broker.core.cluster.ClusterRecord.SourceIdsLearned;
-import io.kagami.broker.core.cluster.ClusterRecord.SourcePinned;
-import io.kagami.broker.core.cluster.ClusterRecord.SubscriptionChanged;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicAdopted;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicGrown;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.Registration;
-import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.log.disk.DiskWatch;
-import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.raft.FileRaftStore;
@@ -47,13 +28,10 @@ import io.kagami.raft.StoreFault;
 import io.kagami.raft.Superseded;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.Collection;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
@@ -371,23 +349,13 @@ public final class RaftCluster implements Cluster {
     }
 
     @Override
-    public CompletionStage<ClusterImage> changeReplication(ReplicationChange change) {
-        return propose(change);
-    }
-
-    @Override
     public CompletionStage<ClusterImage> barrier() {
-        return raiseLeaderEpochs(List.of());
+        return propose(new LeaderEpochsRaised(List.of()));
     }
 
     @Override
     public CompletionStage<Void> published(long index) {
         return machine.published(index);
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> deleteTopic(Uuid id) {
-        return propose(new TopicDeleted(id));
     }
 
     @Override
@@ -431,77 +399,6 @@ public final class RaftCluster implements Cluster {
     }
 
     @Override
-    public CompletionStage<ClusterImage> alterTopicConfigs(Uuid id, Map<String, String> changes) {
-        return propose(new TopicConfigChanged(id, new HashMap<>(changes)));
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> raiseLeaderEpochs(List<LeaderEpochRaised> raises) {
-        return propose(new LeaderEpochsRaised(List.copyOf(raises)));
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> createMirror(String name, Map<String, String> configs) {
-        return propose(new MirrorCreated(name, configs));
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> alterMirrorConfigs(String mirror, Map<String, String> changes) {
-        return propose(new MirrorConfigChanged(mirror, new HashMap<>(changes)));
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> alterBrokerConfigs(String broker, Map<String, String> changes) {
-        return propose(new BrokerConfigChanged(broker, new HashMap<>(changes)));
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> alterGroupConfigs(String group, Map<String, String> changes) {
-        return propose(new GroupConfigChanged(group, new HashMap<>(changes)));
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> alterSubscription(String name, Map<String, String> changes) {
-        return propose(new SubscriptionChanged(name, new HashMap<>(changes)));
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> pinSource(String mirror, String sourceClusterId) {
-        return propose(new SourcePinned(mirror, sourceClusterId));
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> learnSourceIds(String mirror, List<SourceId> ids) {
-        return propose(new SourceIdsLearned(mirror, List.copyOf(ids)));
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> storeOperation(OperationStored record) {
-        return propose(record);
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> deleteMirror(String name) {
-        return propose(new MirrorDeleted(name));
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> adoptTopic(Uuid id, String mirror, Uuid sourceTopicId, Set<Permit> permits) {
-        return propose(new TopicAdopted(id, mirror, sourceTopicId, Set.copyOf(permits)));
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> setDesired(
-            String mirror, Collection<String> topics, Desired desired, Set<Permit> permits) {
-        return propose(new DesiredSet(mirror, List.copyOf(topics), desired, Set.copyOf(permits)));
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> raiseProducerIds(long nextProducerId) {
-        return propose(new ProducerIdsRaised(nextProducerId));
-    }
-
-    @Override
     public CompletionStage<Long> allocateProducerIds(int count) {
         return propose(new ProducerIdsAllocated(count), (before, after) -> before.nextProducerId());
     }
@@ -509,11 +406,6 @@ public final class RaftCluster implements Cluster {
     @Override
     public CompletionStage<SecurityState> alterSecurity(ClusterRecord.SecurityChange change) {
         return propose(change, (before, after) -> before.security());
-    }
-
-    /** Proposes a change that was decided elsewhere, such as a step of an adoption. */
-    public CompletionStage<ClusterImage> change(ClusterRecord record) {
-        return propose(record);
     }
 
     @Override
@@ -525,7 +417,8 @@ public final class RaftCluster implements Cluster {
         }
     }
 
-    private CompletionStage<ClusterImage> propose(ClusterRecord record) {
+    @Override
+    public CompletionStage<ClusterImage> propose(ClusterRecord record) {
         return propose(record, (before, after) -> after);
     }
 

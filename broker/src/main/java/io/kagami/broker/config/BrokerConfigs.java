@@ -5,6 +5,7 @@ import io.kagami.broker.api.MetadataErrors;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.config.ConfigEdits.Keys;
+import io.kagami.broker.core.cluster.ClusterRecord.BrokerConfigChanged;
 import io.kagami.broker.core.cluster.Refusal;
 import java.util.HashMap;
 import java.util.List;
@@ -204,7 +205,7 @@ public final class BrokerConfigs {
         if (refusal != null || validateOnly) {
             return CompletableFuture.completedFuture(refusal);
         }
-        return cluster.alterBrokerConfigs(name, changes)
+        return cluster.propose(new BrokerConfigChanged(name, changes))
                 .handle((image, failure) -> failure == null ? null : MetadataErrors.refusalIn(failure))
                 .toCompletableFuture();
     }

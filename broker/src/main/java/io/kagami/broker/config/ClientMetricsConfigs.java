@@ -3,6 +3,7 @@ package io.kagami.broker.config;
 import io.kagami.broker.api.MetadataErrors;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
+import io.kagami.broker.core.cluster.ClusterRecord.SubscriptionChanged;
 import io.kagami.broker.core.cluster.Refusal;
 import java.util.HashMap;
 import java.util.List;
@@ -109,7 +110,7 @@ public final class ClientMetricsConfigs {
         if (refusal != null || validateOnly) {
             return CompletableFuture.completedFuture(refusal);
         }
-        return cluster.alterSubscription(name, changes)
+        return cluster.propose(new SubscriptionChanged(name, changes))
                 .handle((image, failure) -> failure == null ? null : MetadataErrors.refusalIn(failure))
                 .toCompletableFuture();
     }

@@ -3,6 +3,7 @@ package io.kagami.broker.config;
 import io.kagami.broker.api.MetadataErrors;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
+import io.kagami.broker.core.cluster.ClusterRecord.GroupConfigChanged;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.group.ConsumerLimits;
 import io.kagami.broker.core.group.ConsumerLimits.Span;
@@ -119,7 +120,7 @@ public final class GroupConfigs {
         if (refusal != null || validateOnly) {
             return CompletableFuture.completedFuture(refusal);
         }
-        return cluster.alterGroupConfigs(group, changes)
+        return cluster.propose(new GroupConfigChanged(group, changes))
                 .handle((image, failure) -> failure == null ? null : MetadataErrors.refusalIn(failure))
                 .toCompletableFuture();
     }

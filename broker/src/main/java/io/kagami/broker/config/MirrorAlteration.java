@@ -4,6 +4,7 @@ import io.kagami.broker.api.MetadataErrors;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.config.ConfigEdits.Keys;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorConfigChanged;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.security.Access;
@@ -86,7 +87,7 @@ public final class MirrorAlteration {
         if (validateOnly) {
             return CompletableFuture.completedFuture(note);
         }
-        return cluster.alterMirrorConfigs(name, admitted.changes())
+        return cluster.propose(new MirrorConfigChanged(name, admitted.changes()))
                 .handle((image, failure) -> failure == null ? note : MetadataErrors.refusalIn(failure))
                 .toCompletableFuture();
     }

@@ -43,7 +43,7 @@ final class IsrShrinks {
         }
         proposing = true;
         int node = cluster.nodeId();
-        cluster.changeReplication(new IsrsChanged(node, image.brokers().epoch(node), changes))
+        cluster.propose(new IsrsChanged(node, image.brokers().epoch(node), changes))
                 .whenComplete((applied, failure) -> {
                     proposing = false;
                     if (failure == null) {

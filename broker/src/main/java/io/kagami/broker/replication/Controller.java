@@ -105,7 +105,7 @@ final class Controller {
 
     /** A change that fails is due again at a later tick. */
     private void propose(ReplicationChange change) {
-        cluster.changeReplication(change).exceptionally(failure -> {
+        cluster.propose(change).exceptionally(failure -> {
             LOG.info(
                     "The controller's {} record was not applied: {}",
                     change.getClass().getSimpleName(),

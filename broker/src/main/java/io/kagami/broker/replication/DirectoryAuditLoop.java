@@ -105,7 +105,7 @@ public final class DirectoryAuditLoop implements DirectoryEvidence, AutoCloseabl
         try {
             for (boolean logged = false; ; logged = true) {
                 try {
-                    cluster.changeReplication(change).toCompletableFuture().get();
+                    cluster.propose(change).toCompletableFuture().get();
                     return;
                 } catch (ExecutionException e) {
                     if (!logged) {

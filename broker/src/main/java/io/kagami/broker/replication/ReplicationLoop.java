@@ -354,7 +354,7 @@ public final class ReplicationLoop implements AutoCloseable {
     }
 
     private void propose(ReplicationChange change, BiConsumer<ClusterImage, Throwable> then) {
-        cluster.changeReplication(change)
+        cluster.propose(change)
                 .whenComplete((image, failure) -> schedule(
                         () -> {
                             if (failure != null) {
@@ -381,7 +381,7 @@ public final class ReplicationLoop implements AutoCloseable {
                         fenced.complete(null);
                         return;
                     }
-                    cluster.changeReplication(new BrokerFenced(cluster.nodeId(), brokerEpoch))
+                    cluster.propose(new BrokerFenced(cluster.nodeId(), brokerEpoch))
                             .thenCompose(image -> cluster.resign())
                             .whenComplete((done, failure) -> fenced.complete(failure));
                 },

@@ -224,10 +224,9 @@ public final class NodeCalls {
     }
 
     private ByteWriter failure(long id, Throwable cause) {
-        short code = cause instanceof Refused refused
-                ? refused.errorCode()
-                : (cause instanceof IOException ? Errors.NETWORK_EXCEPTION : Errors.UNKNOWN_SERVER_ERROR).code();
-        return frame(FAILURE, id).int16(code).string(Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
+        return frame(FAILURE, id)
+                .int16(Refused.codeOf(cause))
+                .string(Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
     }
 
     /** If the reply is lost, the caller times out. */

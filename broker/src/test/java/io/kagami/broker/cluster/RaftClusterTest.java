@@ -6,7 +6,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
+import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
+import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochsRaised;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
+import io.kagami.broker.core.cluster.ClusterRecord.SourcePinned;
+import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
+import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -101,7 +108,7 @@ class RaftClusterTest {
         createTopic("t", Uuid.ZERO_UUID, null);
         Uuid id = cluster.image().topics().get("t").id();
         List<CompletableFuture<ClusterImage>> all = IntStream.rangeClosed(1, 10_000)
-                .mapToObj(i -> cluster.alterTopicConfigs(id, Map.of("retention.ms", Integer.toString(i)))
+                .mapToObj(i -> cluster.propose(new TopicConfigChanged(id, Map.of("retention.ms", Integer.toString(i))))
                         .toCompletableFuture())
                 .toList();
         all.forEach(CompletableFuture::join);
@@ -111,17 +118,17 @@ class RaftClusterTest {
     @Test
     void everythingIsThereAgainAfterARestart() {
         Uuid mirrored = Uuid.randomUuid();
-        get(cluster.createMirror("m", Map.of("bootstrap.servers", "h:1")));
-        get(cluster.pinSource("m", "source"));
+        get(cluster.propose(new MirrorCreated("m", Map.of("bootstrap.servers", "h:1"))));
+        get(cluster.propose(new SourcePinned("m", "source")));
         createTopic("plain", Uuid.ZERO_UUID, null);
         createTopic("copied", mirrored, "m");
-        get(cluster.setDesired("m", List.of("copied"), Desired.PAUSED, Set.of()));
-        get(cluster.raiseLeaderEpochs(List.of(new LeaderEpochRaised(mirrored, 1, 17))));
+        get(cluster.propose(new DesiredSet("m", List.of("copied"), Desired.PAUSED, Set.of())));
+        get(cluster.propose(new LeaderEpochsRaised(List.of(new LeaderEpochRaised(mirrored, 1, 17)))));
         get(cluster.growTopic(mirrored, List.of(3), true));
-        get(cluster.raiseLeaderEpochs(List.of(
+        get(cluster.propose(new LeaderEpochsRaised(List.of(
                 new ClusterRecord.LeaderEpochRaised(mirrored, 0, 21),
                 new ClusterRecord.LeaderEpochRaised(mirrored, 1, 3),
-                new ClusterRecord.LeaderEpochRaised(Uuid.randomUuid(), 0, 9))));
+                new ClusterRecord.LeaderEpochRaised(Uuid.randomUuid(), 0, 9)))));
         assertThat(get(cluster.allocateProducerIds(1000))).isZero();
         ClusterImage before = cluster.image();
 
@@ -207,7 +214,7 @@ class RaftClusterTest {
             }
         });
         List<CompletionStage<ClusterImage>> deleted = new ArrayList<>();
-        ids.forEach(id -> deleted.add(cluster.deleteTopic(id)));
+        ids.forEach(id -> deleted.add(cluster.propose(new TopicDeleted(id))));
         CompletionStage<ClusterImage> again = cluster.createTopic(
                 "t1", Uuid.ZERO_UUID, List.of(0), Map.of(), null, Uuid.ZERO_UUID, Placement.automatic(1));
         go.countDown();
@@ -260,14 +267,15 @@ class RaftClusterTest {
     @Test
     void aMirrorTopicIsDeletedOnlyWhenStopped() {
         Uuid id = Uuid.randomUuid();
-        get(cluster.createMirror("m", Map.of()));
+        get(cluster.propose(new MirrorCreated("m", Map.of())));
         createTopic("t", id, "m");
-        assertThat(refusal(cluster.deleteTopic(id))).isEqualTo(Errors.INVALID_REQUEST.code());
-        assertThat(refusal(cluster.deleteMirror("m"))).isEqualTo(MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code());
-        get(cluster.setDesired("m", List.of("t"), Desired.STOPPED, Set.of()));
-        ClusterImage after = get(cluster.deleteTopic(id));
+        assertThat(refusal(cluster.propose(new TopicDeleted(id)))).isEqualTo(Errors.INVALID_REQUEST.code());
+        assertThat(refusal(cluster.propose(new MirrorDeleted("m"))))
+                .isEqualTo(MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code());
+        get(cluster.propose(new DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of())));
+        ClusterImage after = get(cluster.propose(new TopicDeleted(id)));
         assertThat(after.topics()).isEmpty();
-        get(cluster.deleteMirror("m"));
+        get(cluster.propose(new MirrorDeleted("m")));
     }
 
     @Test

@@ -14,7 +14,7 @@ public final class Releases {
 
     public static void of(Cluster cluster, String name) {
         TopicImage topic = cluster.image().topics().get(name);
-        cluster.changeReplication(new MirrorsReleased(IntStream.range(0, topic.partitions())
+        cluster.propose(new MirrorsReleased(IntStream.range(0, topic.partitions())
                         .mapToObj(number -> new Release(
                                 new PartitionId(topic.id(), number),
                                 topic.partition(number).electedEpoch(),

@@ -43,7 +43,7 @@ class ClusterMetersTest {
     }
 
     private void change(ReplicationChange change) {
-        cluster.changeReplication(change).toCompletableFuture().join();
+        cluster.propose(change).toCompletableFuture().join();
     }
 
     private void join(int id) {

@@ -7,6 +7,11 @@ import static org.awaitility.Awaitility.await;
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Releases;
+import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
+import io.kagami.broker.core.cluster.ClusterRecord.TopicAdopted;
+import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.group.OffsetRetention;
@@ -167,7 +172,7 @@ class StoresTest {
 
     @Test
     void statesAndPositionsAreThereAfterARestartAndTheTopicIsMadeWhenFirstNeeded() {
-        get(cluster.createMirror("m", Map.of()));
+        get(cluster.propose(new MirrorCreated("m", Map.of())));
         create("t", ID, 9);
         assertThat(cluster.image().topics()).doesNotContainKey(OwnTopics.MIRROR_STATE);
         for (int p = 0; p < 9; p++) {
@@ -199,7 +204,7 @@ class StoresTest {
 
     @Test
     void theRetentionOfSyncedOffsetsStartsAtTheStopAndOutlivesTheMirror() {
-        get(cluster.createMirror("m", Map.of()));
+        get(cluster.propose(new MirrorCreated("m", Map.of())));
         create("t", ID, 1);
         SyncedOffsets.Key key = new SyncedOffsets.Key("g", ID, 0);
         get(states.put("m", Map.of(key, 5L, SyncedOffsets.Key.ofCompleteness(ID, 0), 1L)));
@@ -207,26 +212,26 @@ class StoresTest {
         assertThat(states.groupKeys("m")).containsExactly(key);
         assertThat(states.retentionStartMs("g", "t", 0)).isEqualTo(OffsetRetention.NOT_STARTED);
         assertThat(states.retentionStartMs("local", "t", 0)).isEqualTo(OffsetRetention.NO_DELAY);
-        get(cluster.setDesired("m", List.of("t"), Desired.STOPPED, Set.of()));
+        get(cluster.propose(new DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of())));
         assertThat(states.retentionStartMs("g", "t", 0)).isEqualTo(OffsetRetention.NOT_STARTED);
         get(states.putLastPosition(
                 "source", ID, 0, new LastPosition(cluster.image().index(), "m", 4, 100, 777)));
         Releases.of(cluster, "t");
         assertThat(states.retentionStartMs("g", "t", 0)).isEqualTo(777);
-        get(cluster.deleteMirror("m"));
+        get(cluster.propose(new MirrorDeleted("m")));
         restart();
         assertThat(states.retentionStartMs("g", "t", 0)).isEqualTo(777);
     }
 
     @Test
     void aDeletedTopicTakesStatesAndPositionsWithItAndOneMadeAgainMeetsNone() {
-        get(cluster.createMirror("m", Map.of()));
+        get(cluster.propose(new MirrorCreated("m", Map.of())));
         create("t", ID, 2);
         get(states.propose(at(0), in(Phase.STOPPED), 0));
         get(states.putLastPosition(
                 "source", ID, 0, new LastPosition(cluster.image().index(), "m", 4, 100, 5)));
-        get(cluster.setDesired("m", List.of("t"), Desired.STOPPED, Set.of()));
-        get(cluster.deleteTopic(ID));
+        get(cluster.propose(new DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of())));
+        get(cluster.propose(new TopicDeleted(ID)));
         create("t", ID, 2);
         assertThat(states.state(at(0))).isEmpty();
         assertThat(states.lastPosition("source", ID, 0)).isEmpty();
@@ -239,7 +244,7 @@ class StoresTest {
 
     @Test
     void aWriterOfAnotherTenureIsFencedByTheMetadata() {
-        get(cluster.createMirror("m", Map.of()));
+        get(cluster.propose(new MirrorCreated("m", Map.of())));
         create("t", ID, 1);
         get(states.propose(at(0), in(Phase.MIRRORING), 0));
         StateCalls shard = calls.on(1, StateCalls.class, "", 0);
@@ -260,17 +265,17 @@ class StoresTest {
 
     @Test
     void aDeletedMirrorForgetsStatesAndKeepsPositions() {
-        get(cluster.createMirror("m", Map.of()));
+        get(cluster.propose(new MirrorCreated("m", Map.of())));
         create("t", ID, 1);
         get(states.propose(at(0), in(Phase.STOPPED), 0));
         LastPosition position = new LastPosition(cluster.image().index(), "m", 4, 100, 5);
         get(states.putLastPosition("source", ID, 0, position));
-        get(cluster.setDesired("m", List.of("t"), Desired.STOPPED, Set.of()));
-        get(cluster.deleteMirror("m"));
-        get(cluster.createMirror("m", Map.of()));
+        get(cluster.propose(new DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of())));
+        get(cluster.propose(new MirrorDeleted("m")));
+        get(cluster.propose(new MirrorCreated("m", Map.of())));
         // what is forgotten is written behind the change of the metadata
         await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
-            get(cluster.adoptTopic(ID, "m", ID, Set.of()));
+            get(cluster.propose(new TopicAdopted(ID, "m", ID, Set.of())));
             assertThat(states.lastPosition("source", ID, 0)).contains(position);
         });
         restart();
@@ -280,7 +285,7 @@ class StoresTest {
     @Test
     void positionsOfEverySourceAreLoweredToWhereTheLogIsCut() {
 
-        get(cluster.createMirror("m", Map.of()));
+        get(cluster.propose(new MirrorCreated("m", Map.of())));
         create("t", ID, 2);
         long stopId = cluster.image().index();
         for (String source : List.of("a", "b")) {
@@ -302,8 +307,8 @@ class StoresTest {
         get(states.lowerPositions(ID, 0, 80));
         assertThat(states.cuts(ID, 0).all()).extracting(Cuts.Cut::offset).containsExactly(60L, 80L);
 
-        get(cluster.setDesired("m", List.of("t"), Desired.STOPPED, Set.of()));
-        get(cluster.deleteTopic(ID));
+        get(cluster.propose(new DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of())));
+        get(cluster.propose(new TopicDeleted(ID)));
         create("t", ID, 2);
         assertThat(states.cuts(ID, 0)).as("of another topic with the same id").isEqualTo(Cuts.NONE);
     }
@@ -446,7 +451,7 @@ class StoresTest {
 
     @Test
     void syncedOffsetsOfLongGroupIdsAreWrittenAndDeletedInBoundedBatches() throws IOException {
-        get(cluster.createMirror("m", Map.of()));
+        get(cluster.propose(new MirrorCreated("m", Map.of())));
         create("t", ID, 1);
         int groups = 100;
         get(states.put("m", Map.of(new SyncedOffsets.Key("creates-the-topic", ID, 0), 5L)));
@@ -460,9 +465,9 @@ class StoresTest {
         assertThat(states.groupKeys("m").stream()
                         .allMatch(key -> states.last("m", key).orElseThrow() == 5))
                 .isTrue();
-        get(cluster.setDesired("m", List.of("t"), Desired.STOPPED, Set.of()));
+        get(cluster.propose(new DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of())));
         Releases.of(cluster, "t");
-        get(cluster.deleteMirror("m"));
+        get(cluster.propose(new MirrorDeleted("m")));
         Awaitility.await()
                 .until(() -> batches(OwnTopics.MIRROR_STATE).stream()
                                 .mapToLong(batch -> batch.lastOffset() - batch.baseOffset() + 1)
@@ -473,7 +478,7 @@ class StoresTest {
 
     @Test
     void theKeysOfOneGroupKeepOneCopyOfItsId() {
-        get(cluster.createMirror("m", Map.of()));
+        get(cluster.propose(new MirrorCreated("m", Map.of())));
         create("t", ID, 8);
         IntStream.range(0, 8)
                 .forEach(partition ->

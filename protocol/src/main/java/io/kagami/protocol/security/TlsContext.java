@@ -7,6 +7,7 @@ import io.netty.handler.ssl.IdentityCipherSuiteFilter;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.netty.util.ReferenceCountUtil;
@@ -89,6 +90,7 @@ final class TlsContext {
     /** BoringSSL offers fewer algorithms than the JDK, for example no Ed25519. After a broker has rejected a handshake, later connections use the JDK. */
     void handshakeFailed(Throwable error) {
         if (Causes.find(error, SSLHandshakeException.class).isPresent()
+                && Causes.find(error, SslHandshakeTimeoutException.class).isEmpty()
                 && Causes.find(error, CertificateException.class).isEmpty()) {
             boringSslRejected = true;
         }

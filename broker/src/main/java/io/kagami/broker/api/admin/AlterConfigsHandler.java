@@ -12,6 +12,7 @@ import io.kagami.broker.config.LoggerConfigs;
 import io.kagami.broker.config.MirrorAlteration;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.config.TopicDefaults;
+import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.TopicImage;
@@ -203,7 +204,7 @@ final class AlterConfigsHandler {
         if (refusal != null || validateOnly) {
             return CompletableFuture.completedFuture(refusal);
         }
-        return cluster.alterTopicConfigs(topic.id(), changes)
+        return cluster.propose(new TopicConfigChanged(topic.id(), changes))
                 .handle((image, failure) -> failure == null ? null : MetadataErrors.refusalIn(failure))
                 .toCompletableFuture();
     }

@@ -32,18 +32,18 @@ final class PartitionBatches<T> {
         for (int from = 0; from < entries.size(); from += ReplicationChange.PARTITIONS_MAX) {
             List<Entry<T>> batch =
                     entries.subList(from, Math.min(entries.size(), from + ReplicationChange.PARTITIONS_MAX));
-            proposals.add(cluster.changeReplication(
-                            record.apply(batch.stream().map(Entry::item).toList()))
-                    .handle((image, failure) -> {
-                        for (Entry<T> entry : batch) {
-                            Optional<Refusal> refusal = failure == null
-                                    ? entry.outcome().apply(image)
-                                    : Optional.of(MetadataErrors.refusalIn(failure));
-                            refusal.ifPresent(entry.failed());
-                        }
-                        return null;
-                    })
-                    .toCompletableFuture());
+            proposals.add(
+                    cluster.propose(record.apply(batch.stream().map(Entry::item).toList()))
+                            .handle((image, failure) -> {
+                                for (Entry<T> entry : batch) {
+                                    Optional<Refusal> refusal = failure == null
+                                            ? entry.outcome().apply(image)
+                                            : Optional.of(MetadataErrors.refusalIn(failure));
+                                    refusal.ifPresent(entry.failed());
+                                }
+                                return null;
+                            })
+                            .toCompletableFuture());
         }
         return CompletableFuture.allOf(proposals.toArray(CompletableFuture<?>[]::new));
     }

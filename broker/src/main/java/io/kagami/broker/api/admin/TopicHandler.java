@@ -8,6 +8,7 @@ import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.config.TopicDefaults;
 import io.kagami.broker.coordinator.CoordinatorTopic;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
 import io.kagami.broker.core.cluster.ClusterRules;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.Refusal;
@@ -315,7 +316,7 @@ final class TopicHandler {
         if (refusal != null) {
             return CompletableFuture.completedFuture(deleted(topic.name(), topic.id(), refusal));
         }
-        return cluster.deleteTopic(topic.id())
+        return cluster.propose(new TopicDeleted(topic.id()))
                 .handle((image, failure) ->
                         deleted(topic.name(), topic.id(), failure == null ? null : MetadataErrors.refusalIn(failure)))
                 .toCompletableFuture();

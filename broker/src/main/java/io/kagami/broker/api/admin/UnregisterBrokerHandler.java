@@ -30,7 +30,7 @@ final class UnregisterBrokerHandler implements Handler {
                     Errors.INVALID_REQUEST,
                     "Broker ID " + id + " is the only broker of this cluster and runs, so it stays registered")));
         }
-        return cluster.changeReplication(new BrokerUnregistered(id))
+        return cluster.propose(new BrokerUnregistered(id))
                 .handle((image, failure) -> failure == null
                         ? new UnregisterBrokerResponseData()
                         : refused(MetadataErrors.refusalIn(failure)));

@@ -6,6 +6,8 @@ import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.config.MirrorAlteration;
 import io.kagami.broker.coordinator.CurrentImage;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.security.Access;
 import io.kagami.mirror.ConfigAdmission;
@@ -194,7 +196,7 @@ public final class MirrorHandler {
     CompletionStage<MirrorResponse> create(CreateClusterMirrorRequest request) {
         return admission.inOrder(() -> {
             ConfigAdmission.Admitted admitted = admission.admit(request.mirror(), Map.of(), request.configs(), false);
-            return cluster.createMirror(request.mirror(), admitted.changes())
+            return cluster.propose(new MirrorCreated(request.mirror(), admitted.changes()))
                     .thenApply(image -> new MirrorResponse((short) 0, null, List.of(), admitted.warnings()));
         });
     }
@@ -232,7 +234,7 @@ public final class MirrorHandler {
                                         : "its stop is still in progress; retry when all its partitions are STOPPED."));
             }
         }
-        return cluster.deleteMirror(mirror)
+        return cluster.propose(new MirrorDeleted(mirror))
                 .thenApply(done -> new MirrorResponse((short) 0, null, List.of(), List.of()));
     }
 

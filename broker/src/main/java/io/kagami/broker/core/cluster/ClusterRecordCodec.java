@@ -39,62 +39,69 @@ public final class ClusterRecordCodec {
 
     public static byte[] encode(ClusterRecord record) {
         ByteWriter out = new ByteWriter();
-        out.int16(typeOf(record)).int16(VERSION);
         if (record instanceof ClusterIdSet r) {
-            out.string(r.clusterId());
+            header(out, 1).string(r.clusterId());
         } else if (record instanceof TopicCreated r) {
-            out.string(r.name()).uuid(r.id()).list(r.leaderEpochs(), out::int32).strings(r.configs());
+            header(out, r.replicas().isEmpty() ? 2 : 25)
+                    .string(r.name())
+                    .uuid(r.id())
+                    .list(r.leaderEpochs(), out::int32)
+                    .strings(r.configs());
             out.string(r.mirror()).uuid(r.sourceTopicId());
             if (!r.replicas().isEmpty()) {
                 out.list(r.replicas(), ids -> out.list(ids, out::int32));
             }
         } else if (record instanceof TopicDeleted r) {
-            out.uuid(r.id());
+            header(out, 3).uuid(r.id());
         } else if (record instanceof TopicGrown r) {
-            out.uuid(r.id()).int32(r.firstPartition()).list(r.addedLeaderEpochs(), out::int32);
+            header(out, !r.replicas().isEmpty() ? 26 : r.byMirror() ? 4 : 16)
+                    .uuid(r.id())
+                    .int32(r.firstPartition())
+                    .list(r.addedLeaderEpochs(), out::int32);
             if (!r.replicas().isEmpty()) {
                 out.int8(r.byMirror() ? 1 : 0).list(r.replicas(), ids -> out.list(ids, out::int32));
             }
         } else if (record instanceof TopicConfigChanged r) {
-            out.uuid(r.id()).strings(r.changes());
+            header(out, 5).uuid(r.id()).strings(r.changes());
         } else if (record instanceof LeaderEpochRaised r) {
-            out.uuid(r.id()).int32(r.partition()).int32(r.epoch());
+            header(out, 6).uuid(r.id()).int32(r.partition()).int32(r.epoch());
         } else if (record instanceof MirrorCreated r) {
-            out.string(r.name()).strings(r.configs());
+            header(out, 7).string(r.name()).strings(r.configs());
         } else if (record instanceof SourcePinned r) {
-            out.string(r.mirror()).string(r.sourceClusterId());
+            header(out, 8).string(r.mirror()).string(r.sourceClusterId());
         } else if (record instanceof MirrorDeleted r) {
-            out.string(r.name());
+            header(out, 9).string(r.name());
         } else if (record instanceof TopicAdopted r) {
-            out.uuid(r.id()).string(r.mirror()).uuid(r.sourceTopicId());
+            header(out, 10).uuid(r.id()).string(r.mirror()).uuid(r.sourceTopicId());
             write(out, r.permits());
         } else if (record instanceof DesiredSet r) {
-            out.string(r.mirror()).list(r.topics(), out::string).int8(desiredValue(r.desired()));
+            header(out, 11).string(r.mirror()).list(r.topics(), out::string).int8(desiredValue(r.desired()));
             write(out, r.permits());
         } else if (record instanceof OperationStored r) {
-            OperationTable.write(out.string(r.mirror()).int32(r.term()), r.operation());
+            OperationTable.write(header(out, 27).string(r.mirror()).int32(r.term()), r.operation());
         } else if (record instanceof LeaderEpochsRaised r) {
-            out.list(
-                    r.raises(),
-                    raise -> out.uuid(raise.id()).int32(raise.partition()).int32(raise.epoch()));
+            header(out, 15).list(r.raises(), raise -> out.uuid(raise.id())
+                    .int32(raise.partition())
+                    .int32(raise.epoch()));
         } else if (record instanceof MirrorConfigChanged r) {
-            out.string(r.mirror()).strings(r.changes());
+            header(out, 17).string(r.mirror()).strings(r.changes());
         } else if (record instanceof BrokerConfigChanged r) {
-            out.string(r.broker()).strings(r.changes());
+            header(out, 18).string(r.broker()).strings(r.changes());
         } else if (record instanceof GroupConfigChanged r) {
-            out.string(r.group()).strings(r.changes());
+            header(out, 20).string(r.group()).strings(r.changes());
         } else if (record instanceof SubscriptionChanged r) {
-            out.string(r.name()).strings(r.changes());
+            header(out, 21).string(r.name()).strings(r.changes());
         } else if (record instanceof SourceIdsLearned r) {
-            out.string(r.mirror()).list(r.ids(), each -> out.uuid(each.id()).uuid(each.sourceTopicId()));
+            header(out, 19).string(r.mirror()).list(r.ids(), each -> out.uuid(each.id())
+                    .uuid(each.sourceTopicId()));
         } else if (record instanceof ProducerIdsAllocated r) {
-            out.int32(r.count());
+            header(out, 13).int32(r.count());
         } else if (record instanceof ProducerIdsRaised r) {
-            out.int64(r.nextProducerId());
+            header(out, 14).int64(r.nextProducerId());
         } else if (record instanceof ClusterRecord.SecurityChange r) {
-            SecurityCodec.write(out, r);
+            SecurityCodec.write(header(out, SecurityCodec.typeOf(r)), r);
         } else if (record instanceof ReplicationChange r) {
-            ReplicationCodec.write(out, r);
+            ReplicationCodec.write(header(out, ReplicationCodec.typeOf(r)), r);
         } else {
             throw new AssertionError(record);
         }
@@ -123,53 +130,8 @@ public final class ClusterRecordCodec {
         }
     }
 
-    private static short typeOf(ClusterRecord record) {
-        if (record instanceof ClusterIdSet) {
-            return 1;
-        } else if (record instanceof TopicCreated r) {
-            return (short) (r.replicas().isEmpty() ? 2 : 25);
-        } else if (record instanceof TopicDeleted) {
-            return 3;
-        } else if (record instanceof TopicGrown r) {
-            return (short) (!r.replicas().isEmpty() ? 26 : r.byMirror() ? 4 : 16);
-        } else if (record instanceof TopicConfigChanged) {
-            return 5;
-        } else if (record instanceof LeaderEpochRaised) {
-            return 6;
-        } else if (record instanceof MirrorCreated) {
-            return 7;
-        } else if (record instanceof SourcePinned) {
-            return 8;
-        } else if (record instanceof MirrorDeleted) {
-            return 9;
-        } else if (record instanceof TopicAdopted) {
-            return 10;
-        } else if (record instanceof DesiredSet) {
-            return 11;
-        } else if (record instanceof ProducerIdsAllocated) {
-            return 13;
-        } else if (record instanceof ProducerIdsRaised) {
-            return 14;
-        } else if (record instanceof LeaderEpochsRaised) {
-            return 15;
-        } else if (record instanceof MirrorConfigChanged) {
-            return 17;
-        } else if (record instanceof BrokerConfigChanged) {
-            return 18;
-        } else if (record instanceof SourceIdsLearned) {
-            return 19;
-        } else if (record instanceof GroupConfigChanged) {
-            return 20;
-        } else if (record instanceof SubscriptionChanged) {
-            return 21;
-        } else if (record instanceof OperationStored) {
-            return 27;
-        } else if (record instanceof ClusterRecord.SecurityChange r) {
-            return SecurityCodec.typeOf(r);
-        } else if (record instanceof ReplicationChange r) {
-            return ReplicationCodec.typeOf(r);
-        }
-        throw new AssertionError(record);
+    private static ByteWriter header(ByteWriter out, int type) {
+        return out.int16(type).int16(VERSION);
     }
 
     private static ClusterRecord read(short type, ByteReader in) {

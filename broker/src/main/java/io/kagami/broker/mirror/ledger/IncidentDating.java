@@ -28,7 +28,7 @@ final class IncidentDating {
         cluster.image().incidents().dating(clock.millis()).ifPresent(record -> {
             if (proposing.compareAndSet(false, true)) {
                 LOG.warn("Some partitions may have lost committed records. Run kagami ledger to list them");
-                cluster.changeReplication(record).whenComplete((image, failure) -> {
+                cluster.propose(record).whenComplete((image, failure) -> {
                     proposing.set(false);
                     if (failure == null) {
                         follow();

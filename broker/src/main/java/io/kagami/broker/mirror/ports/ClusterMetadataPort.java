@@ -4,8 +4,14 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
 import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
+import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
+import io.kagami.broker.core.cluster.ClusterRecord.SourceIdsLearned;
+import io.kagami.broker.core.cluster.ClusterRecord.SourcePinned;
+import io.kagami.broker.core.cluster.ClusterRecord.TopicAdopted;
+import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRules;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
@@ -183,7 +189,7 @@ public final class ClusterMetadataPort implements LocalCluster {
                     "Topic '" + topic + "' belongs to the mirror '" + existing.mirror()
                             + "', which is still stopping it. Retry when all its partitions are STOPPED."));
         }
-        return cluster.adoptTopic(existing.id(), mirror, sourceTopicId, permits)
+        return cluster.propose(new TopicAdopted(existing.id(), mirror, sourceTopicId, permits))
                 .thenApply(image -> require(image, topic));
     }
 
@@ -196,7 +202,7 @@ public final class ClusterMetadataPort implements LocalCluster {
                 ids.add(new SourceId(existing.id(), sourceTopicId));
             }
         });
-        return cluster.learnSourceIds(mirror, ids).thenApply(image -> null);
+        return cluster.propose(new SourceIdsLearned(mirror, ids)).thenApply(image -> null);
     }
 
     @Override
@@ -235,7 +241,8 @@ public final class ClusterMetadataPort implements LocalCluster {
     @Override
     public CompletionStage<Void> setDesired(
             String mirror, Collection<String> topics, Desired desired, Set<Permit> permits) {
-        return cluster.setDesired(mirror, topics, desired, permits).thenApply(image -> null);
+        return cluster.propose(new DesiredSet(mirror, List.copyOf(topics), desired, permits))
+                .thenApply(image -> null);
     }
 
     @Override
@@ -248,7 +255,7 @@ public final class ClusterMetadataPort implements LocalCluster {
         // A node of an earlier release cannot read the record. It may be dead, so a failover must not wait for its
         // upgrade.
         CompletionStage<ClusterImage> stored = cluster.image().brokers().tracksDamage()
-                ? cluster.storeOperation(new OperationStored(mirror, term, operation))
+                ? cluster.propose(new OperationStored(mirror, term, operation))
                 : cluster.barrier();
         return stored.thenApply(ClusterImage::index);
     }
@@ -259,7 +266,7 @@ public final class ClusterMetadataPort implements LocalCluster {
         if (existing == null) {
             return unknown(topic);
         }
-        return cluster.alterTopicConfigs(existing.id(), changes).thenApply(image -> null);
+        return cluster.propose(new TopicConfigChanged(existing.id(), changes)).thenApply(image -> null);
     }
 
     @Override
@@ -283,12 +290,12 @@ public final class ClusterMetadataPort implements LocalCluster {
         if (producerId < cluster.image().producerIdsPassed()) {
             return CompletableFuture.completedFuture(null);
         }
-        return cluster.raiseProducerIds(producerId + 1).thenApply(image -> null);
+        return cluster.propose(new ProducerIdsRaised(producerId + 1)).thenApply(image -> null);
     }
 
     @Override
     public CompletionStage<Void> pinSource(String mirror, String sourceClusterId) {
-        return cluster.pinSource(mirror, sourceClusterId).thenApply(image -> null);
+        return cluster.propose(new SourcePinned(mirror, sourceClusterId)).thenApply(image -> null);
     }
 
     @Override

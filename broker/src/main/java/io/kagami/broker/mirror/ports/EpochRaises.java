@@ -2,6 +2,7 @@ package io.kagami.broker.mirror.ports;
 
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
+import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochsRaised;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import java.util.Comparator;
@@ -21,7 +22,8 @@ final class EpochRaises {
 
     EpochRaises(Cluster cluster) {
         this.cluster = cluster;
-        this.batcher = new ChangeBatcher<>(raises -> cluster.raiseLeaderEpochs(highestOfEachPartition(raises)));
+        this.batcher =
+                new ChangeBatcher<>(raises -> cluster.propose(new LeaderEpochsRaised(highestOfEachPartition(raises))));
     }
 
     /** Completes when the metadata says at least {@code epoch}; fails with {@link Refused} when the partition is gone. */

@@ -34,9 +34,9 @@ public final class MirrorChanges implements AutoCloseable {
         this.cluster = cluster;
         this.clock = clock;
         this.later = later;
-        this.truncations = new ChangeBatcher<>(points -> cluster.changeReplication(
+        this.truncations = new ChangeBatcher<>(points -> cluster.propose(
                 new LogsTruncated(cluster.nodeId(), cluster.image().brokers().epoch(cluster.nodeId()), points)));
-        this.releases = new ChangeBatcher<>(batch -> cluster.changeReplication(new MirrorsReleased(batch)));
+        this.releases = new ChangeBatcher<>(batch -> cluster.propose(new MirrorsReleased(batch)));
     }
 
     /**

@@ -10,6 +10,8 @@ import io.kagami.broker.api.produce.ProduceHandler;
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Releases;
+import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.mirror.ports.ClusterGroups;
 import io.kagami.broker.net.Session;
@@ -220,7 +222,7 @@ class ChangesOfMirrorTopicsTest {
                 Admissions.in(directory)));
         handlers.put(ApiTable.PRODUCE, new ProduceHandler(partitions, groups.transactions(), 1 << 20, clock));
         handlers.put(new DeleteRecordsRequestData().apiKey(), new DeleteRecordsHandler(partitions));
-        cluster.createMirror("m", Map.of("bootstrap.servers", "there:9092"))
+        cluster.propose(new MirrorCreated("m", Map.of("bootstrap.servers", "there:9092")))
                 .toCompletableFuture()
                 .join();
         // makes the topic of the coordinators and waits until it is read
@@ -302,7 +304,7 @@ class ChangesOfMirrorTopicsTest {
                     case STOPPING, STOPPED -> Desired.STOPPED;
                     default -> Desired.MIRRORING;
                 };
-        cluster.setDesired("m", List.of(name), desired, Set.of())
+        cluster.propose(new DesiredSet("m", List.of(name), desired, Set.of()))
                 .toCompletableFuture()
                 .join();
         if (phase == Phase.STOPPED) {

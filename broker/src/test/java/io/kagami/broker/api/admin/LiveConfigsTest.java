@@ -9,6 +9,8 @@ import io.kagami.broker.api.HostPort;
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.config.ClientMetricsConfigs;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
+import io.kagami.broker.core.cluster.ClusterRecord.SourcePinned;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.net.Session;
 import io.kagami.mirror.MirrorKey;
@@ -69,7 +71,7 @@ class LiveConfigsTest {
     @BeforeEach
     void start() {
         open();
-        cluster.createMirror("m", Map.of("bootstrap.servers", "a:1", "topics.exclude", "__.*"))
+        cluster.propose(new MirrorCreated("m", Map.of("bootstrap.servers", "a:1", "topics.exclude", "__.*")))
                 .toCompletableFuture()
                 .join();
     }
@@ -194,7 +196,7 @@ class LiveConfigsTest {
         assertThat(alter(MIRROR, "m", "source.cluster.id", SET, "other").errorCode())
                 .as("nothing is mirrored yet")
                 .isZero();
-        cluster.pinSource("m", "other").toCompletableFuture().join();
+        cluster.propose(new SourcePinned("m", "other")).toCompletableFuture().join();
         assertThat(told(MIRROR, "m", "source.cluster.id")).containsExactly("source.cluster.id=other 9 [other:9, :5]");
         assertThat(alter(MIRROR, "m", "source.cluster.id", SET, "third").errorMessage())
                 .contains("is other permanently", "third");

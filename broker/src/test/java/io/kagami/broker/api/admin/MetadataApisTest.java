@@ -10,6 +10,8 @@ import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.coordinator.OffsetsTopic;
+import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
 import io.kagami.mirror.core.Desired;
@@ -247,7 +249,7 @@ class MetadataApisTest {
     @Test
     void aMirrorTopicIsNotDeletedAndTheOthersOfTheRequestAre() {
         Uuid id = Uuid.randomUuid();
-        cluster.createMirror("west", Map.of());
+        cluster.propose(new MirrorCreated("west", Map.of()));
         cluster.createTopic("copied", id, List.of(0), Map.of(), "west", id, Placement.automatic(1))
                 .toCompletableFuture()
                 .join();
@@ -271,7 +273,7 @@ class MetadataApisTest {
                         Errors.UNKNOWN_TOPIC_ID.code());
         assertThat(answer.responses().iterator().next().errorMessage()).contains("west");
         assertThat(cluster.image().topics()).containsOnlyKeys("copied");
-        cluster.setDesired("west", List.of("copied"), Desired.STOPPED, Set.of());
+        cluster.propose(new DesiredSet("west", List.of("copied"), Desired.STOPPED, Set.of()));
         ask(new DeleteTopicsRequestData().setTopicNames(List.of("copied")), 5);
         assertThat(cluster.image().topics()).isEmpty();
     }
@@ -338,7 +340,8 @@ class MetadataApisTest {
 
     @Test
     void aTopicThatARunningMirrorWouldDiscoverIsNotAutoCreated() {
-        cluster.createMirror("m", Map.of("bootstrap.servers", "a:1", "topics.include", "t.*", "topics.exclude", "tmp"))
+        cluster.propose(new MirrorCreated(
+                        "m", Map.of("bootstrap.servers", "a:1", "topics.include", "t.*", "topics.exclude", "tmp")))
                 .toCompletableFuture()
                 .join();
         metadata(12, true, "t1", "tmp", "other");
@@ -348,7 +351,7 @@ class MetadataApisTest {
         metadata(12, true, "t1");
         create(false, topic("t2", 1, 1));
         assertThat(cluster.image().topics()).containsOnlyKeys("tmp", "other", "t0", "t2");
-        cluster.setDesired("m", List.of("t0"), Desired.STOPPED, Set.of())
+        cluster.propose(new DesiredSet("m", List.of("t0"), Desired.STOPPED, Set.of()))
                 .toCompletableFuture()
                 .join();
         metadata(12, true, "t1");
@@ -466,7 +469,7 @@ class MetadataApisTest {
 
     @Test
     void settingsOfAMirrorTopicAreTheSourcesUntilItIsStoppedAndOtherTopicsOfTheRequestAreChanged() {
-        cluster.createMirror("m", Map.of("bootstrap.servers", "a:1"))
+        cluster.propose(new MirrorCreated("m", Map.of("bootstrap.servers", "a:1")))
                 .toCompletableFuture()
                 .join();
         cluster.createTopic("mine", Uuid.ZERO_UUID, List.of(0), Map.of(), null, Uuid.ZERO_UUID, Placement.automatic(1))
@@ -497,7 +500,7 @@ class MetadataApisTest {
                 .isZero();
         assertThat(alter(false, 2, "theirs", "min.insync.replicas", 0, "1", "segment.bytes", 0, "1048576"))
                 .isEqualTo(Errors.INVALID_REQUEST.code());
-        cluster.setDesired("m", List.of("theirs"), Desired.STOPPED, Set.of())
+        cluster.propose(new DesiredSet("m", List.of("theirs"), Desired.STOPPED, Set.of()))
                 .toCompletableFuture()
                 .join();
         assertThat(alter(false, 2, "theirs", "retention.ms", 0, "5")).isZero();
@@ -582,7 +585,7 @@ class MetadataApisTest {
 
     @Test
     void theOldFormMayRepeatWhatAMirrorTopicHasFromItsSource() {
-        cluster.createMirror("m", Map.of("bootstrap.servers", "a:1"))
+        cluster.propose(new MirrorCreated("m", Map.of("bootstrap.servers", "a:1")))
                 .toCompletableFuture()
                 .join();
         Map<String, String> overrides = Map.of("retention.ms", "5");

@@ -118,7 +118,7 @@ class ReplicaApisTest {
     }
 
     private void change(ReplicationChange change) {
-        cluster.changeReplication(change).toCompletableFuture().join();
+        cluster.propose(change).toCompletableFuture().join();
     }
 
     private void fence(int id) {

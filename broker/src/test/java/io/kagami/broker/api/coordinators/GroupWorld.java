@@ -5,6 +5,7 @@ import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.coordinator.TxnCoordinator;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.mirror.ports.ClusterGroups;
@@ -144,7 +145,7 @@ final class GroupWorld implements AutoCloseable {
     }
 
     void deleteTopic(Uuid id) {
-        cluster.deleteTopic(id).toCompletableFuture().join();
+        cluster.propose(new TopicDeleted(id)).toCompletableFuture().join();
     }
 
     CompletableFuture<ApiMessage> send(ApiMessage body, int version) {

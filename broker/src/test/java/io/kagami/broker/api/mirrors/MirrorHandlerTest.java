@@ -6,6 +6,7 @@ import io.kagami.broker.api.Admissions;
 import io.kagami.broker.api.Repeats;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Releases;
+import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
 import io.kagami.broker.net.Session;
 import io.kagami.mirror.MirrorConfig;
 import io.kagami.mirror.MirrorEngine;
@@ -203,7 +204,7 @@ class MirrorHandlerTest {
                 .toCompletableFuture()
                 .join();
         assertThat(delete("m").errorCode()).isEqualTo(MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code());
-        cluster.setDesired("m", List.of("t"), Desired.STOPPED, Set.of())
+        cluster.propose(new DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()))
                 .toCompletableFuture()
                 .join();
         // wanted, but not reached

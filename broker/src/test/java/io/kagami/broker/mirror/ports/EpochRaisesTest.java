@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
+import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochsRaised;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,10 +53,8 @@ class EpochRaisesTest {
     private Cluster slow(CompletableFuture<Void> gate) {
         return (Cluster) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Cluster.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("raiseLeaderEpochs")) {
-                        @SuppressWarnings("unchecked")
-                        List<LeaderEpochRaised> together = (List<LeaderEpochRaised>) arguments[0];
-                        return gate.thenCompose(open -> cluster.raiseLeaderEpochs(together));
+                    if (method.getName().equals("propose")) {
+                        return gate.thenCompose(open -> cluster.propose((ClusterRecord) arguments[0]));
                     }
                     return method.invoke(cluster, arguments);
                 });
@@ -81,7 +81,7 @@ class EpochRaisesTest {
         long after = cluster.image().index();
         get(raises.raise(ID, 5, 11)); // it is that already
         assertThat(cluster.image().index()).isEqualTo(after);
-        get(cluster.raiseLeaderEpochs(List.of(new LeaderEpochRaised(ID, 0, 99))));
+        get(cluster.propose(new LeaderEpochsRaised(List.of(new LeaderEpochRaised(ID, 0, 99)))));
         assertThat(cluster.image().topics().get("t").leaderEpochs().get(0)).isEqualTo(99);
     }
 }

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
+import io.kagami.broker.core.cluster.ClusterRecord.TopicAdopted;
+import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
@@ -65,9 +69,9 @@ class LocalBrokerTest {
             partitions.follow(before, after);
             beforePublishing.run();
         });
-        get(cluster.createMirror("m", Map.of()));
+        get(cluster.propose(new MirrorCreated("m", Map.of())));
         get(cluster.createTopic("t", ID, List.of(10), Map.of(), "m", ID, Placement.automatic(1)));
-        get(cluster.setDesired("m", List.of("t"), Desired.STOPPED, Set.of()));
+        get(cluster.propose(new DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of())));
         get(partition().closeMirror());
     }
 
@@ -98,7 +102,7 @@ class LocalBrokerTest {
     }
 
     private void start() {
-        get(cluster.adoptTopic(ID, "m", ID, Set.of()));
+        get(cluster.propose(new TopicAdopted(ID, "m", ID, Set.of())));
     }
 
     private void assertOnlyTheMirrorAppends() {
@@ -112,7 +116,7 @@ class LocalBrokerTest {
     void aPartitionThatIsNoLongerLedRefusesTheEngineWithAnExpectedOutcome() {
         MirrorPartition gone = new MirrorPartition("m", "t", ID, 0);
         get(release());
-        get(cluster.deleteTopic(ID));
+        get(cluster.propose(new TopicDeleted(ID)));
 
         assertThat(get(broker().appendMirrored(gone, 0, ByteBuffer.allocate(0))).result())
                 .isEqualTo(Result.NOT_MIRRORED);
