@@ -47,6 +47,25 @@ class CatalogueTest {
     }
 
     @Test
+    void theManualListsEveryCodeWithItsCauseAndRemedy() throws IOException {
+        List<String> page = Files.readAllLines(Path.of("..", "docs", "troubleshooting.md"));
+
+        assertThat(page.subList(page.indexOf("## Status codes"), page.size()))
+                .filteredOn(line -> line.startsWith("| `"))
+                .containsExactlyElementsOf(
+                        Stream.of(StatusCode.values()).map(CatalogueTest::row).toList());
+    }
+
+    private static String row(StatusCode code) {
+        String remedy = code.remedy() == null
+                ? ""
+                : "`" + code.remedy() + "`: " + code.remedy().template() + " ";
+        return ("| `" + code + "` | " + code.template() + " | " + remedy + "|")
+                .replace('<', '[')
+                .replace('>', ']');
+    }
+
+    @Test
     void onlyAProvenConflictWithTheSourceHasARemedyThatTruncates() {
         assertThat(StatusCode.values())
                 .filteredOn(code -> code.remedy() != null
