@@ -152,8 +152,10 @@ record GroupsRow(int groups) implements Row {
                 new DescribeClusterMirrorsRequest(List.of("bench"), false, null, List.of(), false),
                 DescribeClusterMirrorsResponse.class);
         return response.mirrors().get(0).syncs().stream()
-                .flatMap(sync -> sync.notes().stream())
-                .anyMatch(note -> note.contains(" " + (groups * PARTITIONS) + " offsets were committed"));
+                .filter(sync -> sync.name().equals("groups"))
+                .flatMap(sync -> sync.details().info().stream())
+                .anyMatch(note ->
+                        String.valueOf(groups * PARTITIONS).equals(note.values().get("offsets")));
     }
 
     /** Returns the seconds that a drain takes, and checks that its receipt has every offset. */

@@ -209,7 +209,13 @@ class FailbackIT {
                 MirrorPartitionDescription failed = OPERATORS
                         .get(way.get(1))
                         .becomes(mirror(way.get(0), way.get(1)), topic, 0, OnScriptedSource::failedForGood);
-                assertThat(failed.errorMessage()).contains("nothing was truncated");
+                assertThat(failed.error().code())
+                        .isIn(
+                                "REVERSE_MIRROR",
+                                "MIRROR_LOOP",
+                                "LOCAL_RECORDS",
+                                "NO_ALIGNMENT_POSITION",
+                                "LOGS_DIVERGE");
             }
             // nothing is cut by two that see each other; one that was a moment faster may have cut what it was allowed
             // to

@@ -6,6 +6,7 @@ import io.kagami.it.support.Cli;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.FullTier;
 import io.kagami.it.support.KagamiProcess;
+import io.kagami.it.support.Notices;
 import io.kagami.it.support.OnScriptedSource;
 import io.kagami.it.support.RawComparer;
 import io.kagami.it.support.Reading;
@@ -24,6 +25,7 @@ import io.kagami.protocol.MirrorMessages.ReadMirrorStatesResponse;
 import io.kagami.protocol.MirrorMessages.StoredMirrorState;
 import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -141,8 +143,9 @@ class DataPolicyIT extends OnScriptedSource {
         // 10 MB would take 100 s
         becomes(0, p -> p.destinationOffset() > 3);
         assertThat(described(0).destinationOffset()).isLessThan(203);
-        Eventually.succeeds(SOON, () -> assertThat(operator.describe(mirror).sourceStatus())
-                .contains("throttled by throttle.rate or mirror.replication.throttled.rate"));
+        Eventually.succeeds(
+                SOON,
+                () -> assertThat(operator.describe(mirror).health().notes()).contains(StatusCode.MIRROR_THROTTLE.of()));
         configure("brokers", "1", "--delete-config", "mirror.replication.throttled.rate");
         mirrored();
     }
@@ -162,7 +165,7 @@ class DataPolicyIT extends OnScriptedSource {
             topic.log(1).append(1);
         });
         MirrorPartitionDescription failed = becomes(0, OnScriptedSource::failedForGood);
-        assertThat(failed.errorMessage()).contains("would truncate 2 offsets, [3, 5)", "nothing was truncated");
+        Notices.assertDiverged(failed.error(), 3, 5);
         assertThat(failed.destinationOffset()).isEqualTo(5);
         becomes(1, p -> isMirroring(p) && p.destinationOffset() == 4);
     }

@@ -6,12 +6,15 @@ import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
 import io.kagami.it.support.KagamiProcess;
+import io.kagami.it.support.Notices;
 import io.kagami.it.support.OnScriptedSource;
 import io.kagami.it.support.RawKafka;
 import io.kagami.it.support.ScriptedSource;
 import io.kagami.it.support.ScriptedSource.Log;
 import io.kagami.it.support.ScriptedSource.Topic;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.status.Remedy;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -171,7 +174,7 @@ class HostileSourceIT extends OnScriptedSource {
             topic.log(1).append(1);
         });
         MirrorPartitionDescription p = becomes(0, OnScriptedSource::failedForGood);
-        assertThat(p.errorMessage()).contains("" + Integer.MAX_VALUE);
+        assertThat(Notices.values(p.error(), StatusCode.EPOCH_TOO_HIGH)).containsEntry("epoch", "" + Integer.MAX_VALUE);
         assertThat(p.destinationOffset()).isEqualTo(3);
         becomes(1, other -> other.destinationOffset() == 4 && other.state().equals("MIRRORING"));
     }
@@ -189,7 +192,7 @@ class HostileSourceIT extends OnScriptedSource {
             });
         });
         MirrorPartitionDescription p = becomes(0, OnScriptedSource::failedForGood);
-        assertThat(p.errorMessage()).contains("recreated");
+        assertThat(p.error().remedy()).contains(Remedy.REPLACE_TOPIC);
         assertThat(p.destinationOffset()).isEqualTo(3);
         Eventually.succeeds(
                 SOON, () -> assertThat(operator.ledger(topic.name)).hasSize(2).allSatisfy(entry -> assertThat(entry)
@@ -213,8 +216,8 @@ class HostileSourceIT extends OnScriptedSource {
             }
         });
         MirrorPartitionDescription p = becomes(0, OnScriptedSource::failedForGood);
-        assertThat(p.errorMessage())
-                .contains("from offset 3 the source has different records in the same leader epoch");
+        assertThat(Notices.values(p.error(), StatusCode.LOGS_DIVERGE).get("evidence"))
+                .contains("from offset 3 ", "same leader epoch");
         assertThat(p.destinationOffset()).isEqualTo(5);
         kagami.mirrors("--recover", "--mirror", mirror, "--topics", topic.name, "--truncate-local")
                 .ok();
@@ -229,7 +232,7 @@ class HostileSourceIT extends OnScriptedSource {
         source.change(() -> topic.logs.forEach(log -> log.append(4)));
         for (int partition = 0; partition < 2; partition++) {
             MirrorPartitionDescription p = becomes(partition, OnScriptedSource::failedForGood);
-            assertThat(p.errorMessage()).contains(source.clusterId);
+            assertThat(Notices.values(p.error(), StatusCode.WRONG_CLUSTER)).containsValue(source.clusterId);
             assertThat(p.destinationOffset()).isEqualTo(3);
         }
     }
@@ -316,7 +319,8 @@ class HostileSourceIT extends OnScriptedSource {
             topic.log(1).append(1);
         });
         MirrorPartitionDescription p = becomes(0, d -> d.state().equals("FAILED"));
-        assertThat(p.errorMessage()).contains("" + HARD_MAX).contains("mirror.fetch.hard.max.bytes");
+        assertThat(Notices.values(p.error(), StatusCode.FETCH_TOO_LARGE).get("reason"))
+                .contains("" + HARD_MAX);
         assertThat(p.destinationOffset()).isEqualTo(3);
         becomes(1, other -> other.destinationOffset() == 4 && other.state().equals("MIRRORING"));
         source.change(() -> topic.log(1).append(1));
@@ -394,8 +398,11 @@ class HostileSourceIT extends OnScriptedSource {
         for (String where : List.of(place.get(), "0.0.0.0:" + source.port(2), kagami.bootstrap())) {
             place.set(where);
             source.change(() -> topic.logs.forEach(log -> log.append(1)));
-            Eventually.succeeds(SOON, () -> assertThat(described(1).errorMessage())
-                    .contains("source broker 2 has not responded", "the source advertises this address", where));
+            Eventually.succeeds(SOON, () -> assertThat(described(1).notes()).anySatisfy(note -> {
+                assertThat(Notices.values(note, StatusCode.BROKER_NOT_RESPONDING))
+                        .containsEntry("broker", "2");
+                assertThat(note.values().get("reason")).contains("the source advertises this address", where);
+            }));
             assertThat(described(1).destinationOffset()).isEqualTo(3);
             becomes(0, p -> p.destinationOffset() == topic.log(0).end);
         }

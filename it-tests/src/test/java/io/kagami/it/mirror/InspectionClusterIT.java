@@ -13,6 +13,7 @@ import io.kagami.it.support.TestDirs;
 import io.kagami.it.support.security.CertificateAuthority;
 import io.kagami.it.support.security.SecuredCluster;
 import io.kagami.it.support.security.TestAcls;
+import io.kagami.protocol.status.StatusCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -63,7 +64,9 @@ class InspectionClusterIT {
                             .out())
                     .contains(
                             "with replication factor 3",
-                            "min.insync.replicas is 1 on the source and 2 on the destination",
+                            StatusCode.CONFIG_EXCLUDED
+                                    .of("min.insync.replicas", 1, 2)
+                                    .text(),
                             "No problems found.");
             run(1, "--create --source " + source.bootstrap()).ok();
             run(2, "--plan --topics " + TOPIC).ok();
@@ -77,7 +80,7 @@ class InspectionClusterIT {
 
             TestAcls.create(nodes.admin(), "DENY app READ TOPIC " + TOPIC);
             Eventually.succeeds(KagamiCluster.SOON, () -> assertThat(fails(3, "--verify"))
-                    .contains("ACLS: only the destination has ", "User:app"));
+                    .contains("ACLS: " + StatusCode.EXTRA_DENIES.of("").text(), "User:app"));
             TestAcls.delete(nodes.admin(), "DENY app READ TOPIC " + TOPIC);
             Eventually.succeeds(KagamiCluster.SOON, () -> run(3, "--verify").ok());
 
@@ -87,18 +90,27 @@ class InspectionClusterIT {
             long onLeader = SegmentDamage.flipByte(nodes.node(leader), TOPIC + "-0", 30);
             assertThat(fails(leader, "--verify --rate 400K"))
                     .contains(
-                            "partition 0 on broker " + follower + " first differs at offset " + onFollower + ": ",
-                            "partition 0 on broker " + leader + " first differs at offset " + onLeader + ": ",
+                            StatusCode.RECORDS_DIFFER
+                                    .of(0, onFollower, "")
+                                    .with("broker", follower)
+                                    .text(),
+                            StatusCode.RECORDS_DIFFER
+                                    .of(0, onLeader, "")
+                                    .with("broker", leader)
+                                    .text(),
                             "2 differences found.");
 
             nodes.node(follower).sigterm();
             Eventually.succeeds(KagamiCluster.SOON, () -> assertThat(fails(leader, "--verify --partitions 1"))
                     .contains(
-                            "partition 1 on broker " + follower + " from offset 0: the broker is not running",
+                            StatusCode.RECORDS_NOT_COMPARED
+                                    .of(1, 0, "the broker is not running")
+                                    .with("broker", follower)
+                                    .text(),
                             "The verification is incomplete."));
-            Eventually.succeeds(
-                    KagamiCluster.SOON,
-                    () -> assertThat(run(leader, "--check").ok().out()).contains("under-replicated"));
+            Eventually.succeeds(KagamiCluster.SOON, () -> assertThat(
+                            run(leader, "--check").ok().out())
+                    .contains(StatusCode.UNDER_REPLICATED.of().text()));
         }
     }
 }

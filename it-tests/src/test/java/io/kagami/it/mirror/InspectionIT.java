@@ -7,10 +7,12 @@ import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
 import io.kagami.it.support.KagamiProcess;
+import io.kagami.it.support.Notices;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.StatusCode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -68,6 +70,13 @@ class InspectionIT {
         return result.out();
     }
 
+    private static String differs(int partition, long offset, String reason) {
+        return StatusCode.RECORDS_DIFFER
+                .of(partition, offset, reason)
+                .with("broker", 1)
+                .text();
+    }
+
     @Test
     void aPlanChangesNothingAndAgreesWithTheStart() {
         Stream.of("plan-a", "plan-b", "plan-c.d").forEach(topic -> Fill.create(source, topic, 2, Map.of()));
@@ -110,10 +119,7 @@ class InspectionIT {
 
         long flipped = SegmentDamage.flipByte(kagami, "damaged-0", 3);
         assertThat(fails("--verify --mirror damaged"))
-                .contains(
-                        "partition 0 on broker 1 first differs at offset " + flipped + ": ",
-                        "fails its checksum",
-                        "1 difference found.");
+                .contains(differs(0, flipped, ""), "fails its checksum", "1 difference found.");
         run("--verify --mirror damaged --to-offset " + flipped).ok();
         SegmentDamage.flipByte(kagami, "damaged-0", 3);
 
@@ -123,11 +129,9 @@ class InspectionIT {
         SegmentDamage.removeBatch(kagami, "damaged-keys-0", 0);
         kagami.start();
         Eventually.succeeds(SOON, () -> assertThat(fails("--verify --mirror damaged-keys"))
-                .contains("first differs at offset 2: the replica lacks this record"));
+                .contains(differs(0, 2, "the replica lacks this record")));
         Eventually.succeeds(SOON, () -> assertThat(fails("--verify --mirror damaged"))
-                .contains(
-                        "partition 1 on broker 1 first differs at offset " + missing + ": the replica lacks",
-                        "1 difference found."));
+                .contains(differs(1, missing, "the replica lacks"), "1 difference found."));
     }
 
     @Test
@@ -152,8 +156,7 @@ class InspectionIT {
                     .all());
             Eventually.succeeds(SOON, () -> {
                 Fill.get(producer.send(new ProducerRecord<>(topic, Fill.bytes("kept"), new byte[1])));
-                assertThat(fails("--verify --mirror " + topic))
-                        .contains("first differs at offset 0: ", "1 difference found.");
+                assertThat(fails("--verify --mirror " + topic)).contains(differs(0, 0, ""), "1 difference found.");
             });
         }
     }
@@ -190,10 +193,10 @@ class InspectionIT {
         });
         try {
             Eventually.within(SOON).until(() -> destination
-                    .mirrors("--verify", "--mirror", topic)
+                    .mirrors("--verify", "--mirror", topic, "--json")
                     .ok()
                     .out()
-                    .contains("compacted differently"));
+                    .contains(StatusCode.BATCHES_COMPACTED.name()));
         } finally {
             done.set(true);
             writing.join();
@@ -231,8 +234,8 @@ class InspectionIT {
                     Fill.get(admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(mirrored + 1)))
                             .all());
                 }
-                assertThat(fails("--check --mirror " + topic))
-                        .contains("the source has " + (mirrored + 1) + " partitions, the destination " + mirrored);
+                assertThat(Notices.findings(fails("--check --json --mirror " + topic)))
+                        .contains(StatusCode.PARTITION_COUNT.of(mirrored + 1, mirrored));
             });
         }
     }
@@ -258,6 +261,8 @@ class InspectionIT {
         Fill.batches(kagami.bootstrap(), "checked", 2, 2);
         assertThat(run("--verify --mirror checked").ok().out())
                 .containsPattern("checked +2 +100 ")
-                .contains("10 source offsets were not mirrored", "failed over");
+                .contains(
+                        StatusCode.OFFSETS_NOT_MIRRORED.of(10).text(),
+                        StatusCode.FAILED_OVER.of().text());
     }
 }

@@ -8,6 +8,7 @@ import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
 import io.kagami.it.support.KagamiProcess;
+import io.kagami.it.support.Notices;
 import io.kagami.it.support.OnScriptedSource;
 import io.kagami.it.support.RawComparer;
 import io.kagami.it.support.RawKafka;
@@ -17,6 +18,8 @@ import io.kagami.it.support.ScriptedSource.Topic;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -130,7 +133,8 @@ class MirrorLifeIT extends OnScriptedSource {
 
     private MirrorPartitionDescription diverged() {
         MirrorPartitionDescription failed = becomes(0, OnScriptedSource::failedForGood);
-        assertThat(failed.errorMessage()).contains("would truncate 2 offsets, [3, 5)", "nothing was truncated", FOLLOW);
+        Notices.assertDiverged(failed.error(), 3, 5);
+        assertThat(failed.error().values()).containsEntry("config", FOLLOW);
         assertThat(failed.destinationOffset()).isEqualTo(5);
         assertThat(operator.ledger(topic.name)).isEmpty();
         return failed;
@@ -175,14 +179,14 @@ class MirrorLifeIT extends OnScriptedSource {
     void pauseAndResumeOfAFailedPartitionDoNotGetAroundTheFailure() {
         mirrorIt();
         electUncleanly(topic.log(0));
-        String reason = diverged().errorMessage();
+        Notice reason = diverged().error();
         operator.done(PrivateApi.PAUSE_MIRROR_TOPICS, mirror, topic.name);
         becomes(0, p -> p.state().equals("PAUSED"));
         becomes(1, p -> p.state().equals("PAUSED"));
         assertThat(operator.refused(PrivateApi.RESUME_MIRROR_TOPICS, mirror, topic.name))
-                .contains("partition 0 (" + reason);
+                .contains("partition 0 (" + reason.text());
         becomes(1, OnScriptedSource::isMirroring);
-        assertThat(diverged().errorMessage()).isEqualTo(reason);
+        assertThat(diverged().error()).isEqualTo(reason);
     }
 
     /** Kafka before 2.7 does not compare epochs in Fetch. */
@@ -207,7 +211,7 @@ class MirrorLifeIT extends OnScriptedSource {
         source.change(() -> source.topics.remove(topic.name));
         for (int partition = 0; partition < 2; partition++) {
             MirrorPartitionDescription p = becomes(partition, OnScriptedSource::failedForGood);
-            assertThat(p.errorMessage()).contains("deleted on the source");
+            assertThat(p.error()).isEqualTo(StatusCode.TOPIC_DELETED.of());
             assertThat(p.destinationOffset()).isEqualTo(3);
         }
         operator.done(PrivateApi.STOP_MIRROR_TOPICS, mirror, topic.name);
@@ -232,7 +236,7 @@ class MirrorLifeIT extends OnScriptedSource {
         mirrored();
         source.change(() -> topic.logs.subList(1, 3).clear());
         MirrorPartitionDescription failed = becomes(1, OnScriptedSource::failedForGood);
-        assertThat(failed.errorMessage()).contains("has 1 partitions on the source and 3 on the destination");
+        assertThat(failed.error()).isEqualTo(StatusCode.PARTITIONS_REMOVED.of(1, 3));
         assertThat(failed.destinationOffset()).isEqualTo(lost.end);
         source.change(() -> topic.log(0).append(1));
         becomes(0, p -> p.destinationOffset() == 4 && isMirroring(p));
@@ -281,8 +285,7 @@ class MirrorLifeIT extends OnScriptedSource {
         assertThat(operator.refused(PrivateApi.RESUME_MIRROR_TOPICS, mirror, topic.name))
                 .contains("retention.gap.policy is halt");
         MirrorPartitionDescription failed = becomes(0, OnScriptedSource::failedForGood);
-        assertThat(failed.errorMessage())
-                .contains("deleted offsets 3 to 8", "retention.gap.policy is halt", "retention.gap.policy=continue");
+        assertThat(failed.error()).isEqualTo(StatusCode.RETENTION_GAP_HALTED.of(3, 8, mirror));
         assertThat(failed.destinationStartOffset()).isZero();
         assertThat(failed.destinationOffset()).isEqualTo(3);
         assertThat(operator.refused(PrivateApi.RECOVER_MIRROR_TOPICS, mirror, topic.name))
@@ -412,7 +415,7 @@ class MirrorLifeIT extends OnScriptedSource {
                 SOON, () -> assertThat(operator.partitions(mirror, many.name)).hasSize(1_000));
         MirrorPartitionDescription failed =
                 operator.becomes(mirror, many.name, 500, p -> p.state().equals("FAILED") && p.retryAttempt() > 1);
-        assertThat(failed.errorMessage()).contains("invalid data from the source");
+        assertThat(failed.error().code()).isEqualTo("CORRUPT_BATCH");
         source.change(() -> many.logs.forEach(log -> log.append(1)));
         Eventually.succeeds(SOON, () -> assertThat(operator.partitions(mirror, many.name))
                 .filteredOn(p -> p.partition() != 500)
@@ -460,7 +463,7 @@ class MirrorLifeIT extends OnScriptedSource {
         });
         MirrorPartitionDescription failed =
                 operator.becomes(mirror, secret.name, 0, p -> p.state().equals("FAILED"));
-        assertThat(failed.errorMessage()).contains("denies READ on topic " + secret.name);
+        assertThat(failed.error()).isEqualTo(StatusCode.READ_DENIED.of(secret.name));
         source.change(() -> topic.log(0).append(2));
         mirrored();
         source.honest();

@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.FullTier;
 import io.kagami.it.support.KagamiProcess;
+import io.kagami.it.support.Notices;
 import io.kagami.it.support.OnScriptedSource;
 import io.kagami.it.support.Reading;
 import io.kagami.it.support.ScriptedSource.Topic;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.StatusCode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -104,7 +106,7 @@ class MirrorRestartsIT extends OnScriptedSource {
         });
         source.cutConnections();
         MirrorPartitionDescription failed = operator.becomes(mirror, other.name, 0, OnScriptedSource::failedForGood);
-        assertThat(failed.errorMessage()).contains(source.clusterId);
+        assertThat(Notices.values(failed.error(), StatusCode.WRONG_CLUSTER)).containsValue(source.clusterId);
         kagami.restart();
         operator.becomes(mirror, other.name, 0, OnScriptedSource::failedForGood);
         assertThat(operator.partitions(mirror, topic.name))

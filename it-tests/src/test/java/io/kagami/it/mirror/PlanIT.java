@@ -13,6 +13,7 @@ import io.kagami.it.support.Sources;
 import io.kagami.it.support.security.Canary;
 import io.kagami.it.support.security.SecuredKafka;
 import io.kagami.it.support.security.TestAcls;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -55,12 +56,14 @@ class PlanIT {
 
             assertThat(fails(plan + "all,hidden,nothing.*"))
                     .contains(
-                            "MISSING_ACL: topic unreadable: allow the mirror's principal READ",
+                            "MISSING_ACL: topic unreadable: "
+                                    + StatusCode.TOPIC_DENIED.of("READ").text(),
                             "MISSING_ACL: topic hidden: ",
                             "NAME_CLASH: topic clash: ",
                             "NO_MATCH: topic nothing.*: ",
-                            "MISSING_ACL: topic no-configs: its configs would not be synced",
-                            "the size of the source topics is unknown",
+                            "MISSING_ACL: topic no-configs: "
+                                    + StatusCode.CONFIGS_WOULD_NOT_SYNC.of().text(),
+                            StatusCode.SIZE_UNKNOWN.of("").text(),
                             "4 problems")
                     .containsPattern("healthy +CREATE");
 
@@ -73,12 +76,16 @@ class PlanIT {
 
             kagami.mirrors("--create", "--mirror", "prod", "--mirror-config", config.toString())
                     .ok();
-            assertThat(fails("--plan --mirror prod --topics unreadable")).contains("READ on the topic");
+            assertThat(fails("--plan --mirror prod --topics unreadable"))
+                    .contains(StatusCode.TOPIC_DENIED.of("READ").text());
             kagami.startTopics("prod", "healthy");
             Eventually.mirrored(SOON, source.plaintext(), kagami.bootstrap(), List.of("healthy"));
             assertThat(fails("--verify --mirror prod"))
                     .containsPattern("healthy +1 +1 +\\d+ +yes")
-                    .contains("ACLS: the source has ACLs, but the destination has no authorizer");
+                    .contains("ACLS: "
+                            + StatusCode.ACLS_NOT_ENFORCED
+                                    .of("the source has ACLs")
+                                    .text());
             assertThat(Canary.findIn(kagami.log())).isEmpty();
         }
     }
@@ -95,6 +102,7 @@ class PlanIT {
                     .doesNotContain("source broker 1 ");
         }
         assertThat(fails("--plan --mirror prod --source " + unreachable))
-                .contains("SOURCE: the source at " + unreachable + " cannot be used");
+                .contains("SOURCE: "
+                        + StatusCode.SOURCE_UNUSABLE.of(unreachable, "").text());
     }
 }

@@ -7,6 +7,7 @@ import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
 import io.kagami.it.support.IrregularLogs;
 import io.kagami.it.support.KagamiProcess;
+import io.kagami.it.support.Notices;
 import io.kagami.it.support.OnScriptedSource;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.RawComparer;
@@ -15,6 +16,7 @@ import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.StatusCode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -155,7 +157,7 @@ class SourceFailuresIT {
                             "lastOffset", at -> assertThat(number(at)).isEqualTo(69))
                     .hasEntrySatisfying("salvaged", file -> assertThat(file).isNotNull()));
             MirrorPartitionDescription failed = operator.becomes("three", off, 0, OnScriptedSource::failedForGood);
-            assertThat(failed.errorMessage()).contains("would truncate 20 offsets, [50, 70)", "nothing was truncated");
+            Notices.assertDiverged(failed.error(), 50, 70);
             assertThat(Reading.all(kagami.bootstrap(), off, "read_uncommitted"))
                     .hasSize(1 + 70)
                     .noneMatch(line -> line.contains("instead"));
@@ -265,9 +267,9 @@ class SourceFailuresIT {
         Eventually.succeeds(PATIENCE, () -> Fill.create(shared.bootstrap(), anew, 1, Map.of()));
         produce(shared.bootstrap(), anew, 30, "new");
         MirrorPartitionDescription failed = operator.becomes("shared-topics", gone, 0, OnScriptedSource::failedForGood);
-        assertThat(failed.errorMessage()).contains("deleted on the source");
+        assertThat(failed.error()).isEqualTo(StatusCode.TOPIC_DELETED.of());
         failed = operator.becomes("shared-topics", anew, 0, OnScriptedSource::failedForGood);
-        assertThat(failed.errorMessage()).contains("on the source");
+        assertThat(failed.error().code()).isIn("TOPIC_RECREATED", "SOURCE_OFFSET_DECREASED", "TOPIC_DELETED");
         for (String topic : List.of(anew, gone)) {
             assertThat(Reading.all(kagami.bootstrap(), topic, "read_uncommitted"))
                     .hasSize(1 + 10)

@@ -12,6 +12,7 @@ import io.kagami.it.support.security.CertificateAuthority;
 import io.kagami.it.support.security.ClientProperties;
 import io.kagami.it.support.security.Relay;
 import io.kagami.it.support.security.SecuredKafka;
+import io.kagami.protocol.status.MirrorHealth;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -233,7 +234,7 @@ class ConnectionFaultsIT {
 
     private static void assertRecovers(String mirror) {
         kagami.assertMirrors(mirror);
-        Eventually.succeeds(AuditedKagami.PATIENCE, () -> assertThat(kagami.sourceStatus(mirror))
-                .isEqualTo("connected"));
+        Eventually.succeeds(
+                AuditedKagami.PATIENCE, () -> assertThat(kagami.health(mirror)).matches(MirrorHealth::isHealthy));
     }
 }

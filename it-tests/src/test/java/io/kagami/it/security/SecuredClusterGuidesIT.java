@@ -20,6 +20,7 @@ import io.kagami.it.support.security.ClientProperties;
 import io.kagami.it.support.security.SecuredCluster;
 import io.kagami.it.support.security.SecuredKafka;
 import io.kagami.it.support.security.TestAcls;
+import io.kagami.protocol.status.MirrorHealth;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -167,8 +168,9 @@ class SecuredClusterGuidesIT {
                     .contains("of node 3 does not have the key")
                     .doesNotContain("of node 1", "of node 2"));
             writeKey(dr, 3, 1);
-            Eventually.succeeds(SOON, () -> assertThat(operator.describe("prod").sourceStatus())
-                    .startsWith("connected")
+            Eventually.succeeds(SOON, () -> assertThat(operator.describe("prod").health())
+                    .matches(MirrorHealth::isConnected)
+                    .asString()
                     .doesNotContain("key file"));
         }
         Announce.say("the key file is the same on all nodes");

@@ -13,6 +13,7 @@ import io.kagami.it.support.TestDirs;
 import io.kagami.it.support.security.AuditedKagami;
 import io.kagami.it.support.security.Canary;
 import io.kagami.it.support.security.SecuredKafka;
+import io.kagami.protocol.status.MirrorHealth;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,8 +102,8 @@ class SecuredSourceGuideIT {
                         .isEqualTo(17);
             });
         }
-        Eventually.succeeds(AuditedKagami.PATIENCE, () -> assertThat(kagami.sourceStatus("prod"))
-                .isEqualTo("connected"));
+        Eventually.succeeds(
+                AuditedKagami.PATIENCE, () -> assertThat(kagami.health("prod")).matches(MirrorHealth::isHealthy));
     }
 
     private void assertIdentical() {

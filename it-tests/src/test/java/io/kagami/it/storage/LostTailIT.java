@@ -65,9 +65,14 @@ class LostTailIT {
             source.start();
             write(source, "new", 8);
             mirror.start();
-            Eventually.succeeds(SOON, () -> assertThat(mirror.mirrors("--describe", "--failed", "--mirror", "m")
-                            .out())
-                    .contains("FAILED", "would truncate 4 offsets, [6, 10)", "nothing was truncated"));
+            Eventually.succeeds(
+                    SOON, () -> assertThat(mirror.mirrors("--describe", "--failed", "--json", "--mirror", "m")
+                                    .out())
+                            .contains(
+                                    "\"code\": \"LOGS_DIVERGE\"",
+                                    "\"offsets\": \"4\"",
+                                    "\"startOffset\": \"6\"",
+                                    "\"endOffset\": \"10\""));
         }
     }
 

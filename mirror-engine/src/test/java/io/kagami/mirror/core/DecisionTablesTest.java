@@ -58,6 +58,13 @@ class DecisionTablesTest {
     }
 
     @Test
+    void everyStallAndGroupDifferenceHasACode() {
+        assertThat(Stall.values()).allMatch(stall -> stall.notice().code().equals("STALL_" + stall));
+        assertThat(GroupDifference.values())
+                .allMatch(kind -> kind.notice("g").equals(new Notice("GROUPS_" + kind, Map.of("groups", "g"))));
+    }
+
+    @Test
     void epochArithmeticDoesNotWrap() {
         assertThat(EpochFence.initial(-1)).isEqualTo(10);
         assertThat(EpochFence.initial(5)).isEqualTo(15);

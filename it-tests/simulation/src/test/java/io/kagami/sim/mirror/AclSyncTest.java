@@ -1,5 +1,6 @@
 package io.kagami.sim.mirror;
 
+import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.errorOf;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.apache.kafka.common.acl.AclPermissionType.ALLOW;
@@ -19,6 +20,7 @@ import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclMessages;
 import io.kagami.protocol.acl.AclOwners;
 import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Map;
@@ -211,7 +213,7 @@ class AclSyncTest {
             onSource();
             round();
             assertThat(synced()).containsExactlyInAnyOrder(READER, deny);
-            assertThat(report().notes()).anyMatch(note -> note.contains(deny.toString()));
+            assertThat(report().details().differences()).anyMatch(notice(StatusCode.STALE_ACLS, "acls", deny));
         });
     }
 
@@ -321,7 +323,8 @@ class AclSyncTest {
             Acl range = acl("t0", "eve", "10.0.0.0/8", AclOperation.READ, ALLOW);
             start(range);
             assertThat(synced()).isEqualTo(applies ? Set.of(range) : Set.of());
-            assertThat(report().notes().toString().contains(range.toString())).isEqualTo(!applies);
+            assertThat(report().details().warnings().contains(StatusCode.CIDR_ALLOWS.of(range)))
+                    .isEqualTo(!applies);
         });
     }
 
@@ -340,7 +343,7 @@ class AclSyncTest {
         simulate(() -> {
             world.applications.admin.createTopic("local", 1, 1, Map.of());
             start(WIDE);
-            assertThat(report().notes().toString()).contains(WIDE.toString(), "local");
+            assertThat(report().details().warnings()).anyMatch(notice(StatusCode.WIDE_ALLOWS, "acls", WIDE, "local"));
         });
     }
 
@@ -349,7 +352,7 @@ class AclSyncTest {
         useAuthorizer(false);
         simulate(() -> {
             start(READER);
-            assertThat(report().notes()).anyMatch(note -> note.matches("differs: .*authorizer.class.name.*"));
+            assertThat(report().details().differences()).anyMatch(notice(StatusCode.ACLS_NOT_ENFORCED));
             ok(drain("all"));
             assertThat(synced()).isEmpty();
         });
@@ -378,7 +381,8 @@ class AclSyncTest {
             world.configs.put("acls.exclude", "*;*;*;DENY");
             start(READER, FENCE, acl("t1", "a", "*", AclOperation.UNKNOWN, ALLOW));
             assertThat(synced()).containsExactly(READER);
-            assertThat(report().notes().toString()).contains("or permission: 1", FENCE.toString());
+            assertThat(report().details().differences())
+                    .contains(StatusCode.UNKNOWN_ACLS.of(1), StatusCode.MISSING_DENIES.of(FENCE));
         });
     }
 

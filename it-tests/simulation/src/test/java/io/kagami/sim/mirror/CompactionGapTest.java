@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +46,7 @@ class CompactionGapTest extends PartitionScenarios {
     }
 
     private boolean mayHoldDeletedKeys() {
-        return String.valueOf(status().errorMessage()).contains("may contain deleted keys");
+        return status().notes().contains(StatusCode.COMPACTION_GAP.of());
     }
 
     private List<LedgerEntry> gaps() {

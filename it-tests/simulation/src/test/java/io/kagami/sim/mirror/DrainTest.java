@@ -1,6 +1,7 @@
 package io.kagami.sim.mirror;
 
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
+import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.Stops.mirrored;
 import static io.kagami.sim.mirror.Stops.receipt;
@@ -12,6 +13,7 @@ import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.SourceLog;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -142,7 +144,8 @@ class DrainTest {
             long missing = produce(world);
             world.run(25_000);
             assertThat(world.operator.status("t0", 0).lag()).isEqualTo(-1);
-            assertThat(world.operator.describe().sourceStatus()).contains("no progress in t0-0: a source quota");
+            assertThat(world.operator.describe().health().notes())
+                    .contains(StatusCode.STALL_THROTTLED.of().with("partitions", "t0-0"));
             assertThat(gauge(world, "stalled.partitions", "reason", "throttled"))
                     .isOne();
             assertThat(gauge(world, "lag")).isEqualTo((double) missing);
@@ -163,7 +166,9 @@ class DrainTest {
                 assertThat(world.operator.status("t0", 0).lag()).isNotZero();
                 assertThat(gauge(world, "lag")).isNotZero();
             }
-            assertThat(world.operator.describe().sourceStatus()).contains("missing ACL", "no progress");
+            assertThat(world.operator.describe().health().notes())
+                    .anyMatch(notice(StatusCode.MISSING_ACL))
+                    .anyMatch(note -> note.code().startsWith("STALL_"));
             assertThat(stop(world, Permit.FORCE)).matches(row -> row.recordsBehind() != 0 || row.sourceSilent());
         });
     }

@@ -296,7 +296,10 @@ class GroupOffsetsTest {
                     .isInstanceOfSatisfying(RequestFailed.class, failed -> assertThat(failed.error())
                             .isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE));
             assertThat(refusedDrain()).contains("billing cannot be read on the destination");
-            assertThat(stop("t0")).contains("may be out of range", "committed offsets are not known");
+            assertThat(stop("t0"))
+                    .contains(
+                            StatusCode.OFFSETS_NOT_CLAMPED.of("").text(),
+                            StatusCode.OFFSETS_UNKNOWN.of("").text());
             world.world.node(1).data().repair();
             assertThat(world.applications.committed("billing", "t0", 0)).isEqualTo(5);
         });
@@ -330,8 +333,12 @@ class GroupOffsetsTest {
             assertThat(world.operator.describe().health().notes())
                     .anyMatch(notice(StatusCode.MISSING_ACL, "resourceType", "group")
                             .and(notice(StatusCode.MISSING_ACL, "names", "secret")));
-            assertThat(refusedDrain()).contains("missing ACL", "group secret");
-            assertThat(stop("t1", Permit.DRAIN)).contains("missing ACL: secret");
+            assertThat(refusedDrain())
+                    .contains(StatusCode.MISSING_ACL
+                            .of("DESCRIBE", "group", "secret")
+                            .text());
+            assertThat(stop("t1", Permit.DRAIN))
+                    .contains(StatusCode.GROUPS_DENIED.of("secret").text());
             source.denied.clear();
             assertThat(stop("t0", Permit.DRAIN)).doesNotContain("secret");
             assertThat(world.operator.describe().health()).matches(MirrorHealth::isHealthy);
@@ -343,7 +350,11 @@ class GroupOffsetsTest {
         simulate(() -> {
             source.denied.add("secret");
             restartWith("groups.include", "billing,secret,absent");
-            assertThat(refusedDrain()).contains("missing ACL", "group secret").doesNotContain("absent");
+            assertThat(refusedDrain())
+                    .contains(StatusCode.MISSING_ACL
+                            .of("DESCRIBE", "group", "secret")
+                            .text())
+                    .doesNotContain("absent");
             restartWith("groups.exclude", "secret");
             stop("t0", Permit.DRAIN);
             assertThat(receipt("t0").differences()).isEmpty();
@@ -375,7 +386,8 @@ class GroupOffsetsTest {
     void shareGroupsAreNamed() {
         simulate(() -> {
             source.shareGroups.add("workers");
-            assertThat(stop("t0", Permit.DRAIN)).contains("share groups are not synced: workers");
+            assertThat(stop("t0", Permit.DRAIN))
+                    .contains(StatusCode.SHARE_GROUPS.of("workers").text());
             assertThat(differences()).containsExactly(StatusCode.SHARE_GROUPS.of("workers"));
         });
     }

@@ -12,6 +12,7 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.disk.SimFileSystem;
 import io.kagami.sim.world.Node;
@@ -79,7 +80,8 @@ class LostStateTest {
             }
             assertThat(receipt(world, "t0").partitions()).hasSize(2).allSatisfy(row -> {
                 assertThat(row.lastMirroredOffset()).isEqualTo(-1);
-                assertThat(row.remark()).contains("the stored state of this stop was lost");
+                assertThat(row.remark())
+                        .contains(StatusCode.STOP_STATE_LOST.of().text());
             });
         });
     }

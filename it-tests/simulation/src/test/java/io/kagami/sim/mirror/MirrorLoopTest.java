@@ -141,8 +141,9 @@ class MirrorLoopTest {
                 MirrorPartitionDescription partition = sites.get(i).partition();
                 assertThat(partition.state()).isEqualTo(Phase.FAILED.name());
                 assertThat(partition.retryAttempt()).isEqualTo(-1);
-                assertThat(partition.errorMessage())
-                        .contains(name((i + size - 1) % size) + " -> " + name(i), "nothing was truncated");
+                assertThat(partition.error().code()).isEqualTo(size == 2 ? "REVERSE_MIRROR" : "MIRROR_LOOP");
+                assertThat(partition.error().values().get("path"))
+                        .contains(name((i + size - 1) % size) + " -> " + name(i));
                 assertThat(sites.get(i).path()).hasSize(size - 1);
             }
         });

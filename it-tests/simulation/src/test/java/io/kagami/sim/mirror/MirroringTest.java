@@ -1,6 +1,7 @@
 package io.kagami.sim.mirror;
 
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
+import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.errorOf;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,6 +10,7 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Node;
@@ -150,7 +152,8 @@ class MirroringTest {
             world.source.disconnectAll();
             world.source.produce(log);
             awaitPermanentFailure(world);
-            assertThat(world.state("t0", 0).errorMessage()).contains("another-cluster", Source.CLUSTER_ID);
+            assertThat(world.state("t0", 0).error())
+                    .isEqualTo(StatusCode.WRONG_CLUSTER.of("another-cluster", Source.CLUSTER_ID));
             assertThat(world.log("t0", 0).end()).isEqualTo(end);
         });
     }
@@ -181,8 +184,7 @@ class MirroringTest {
             world.startMirror();
             assertThat(errorOf(world.operator.start("t0"))).isNotZero();
             world.run(5000);
-            assertThat(world.operator.describe().sourceStatus())
-                    .startsWith("the source is the destination cluster itself");
+            assertThat(world.operator.describe().health().source()).matches(notice(StatusCode.SOURCE_IS_DESTINATION));
             assertThat(world.topic("t0")).isNull();
         });
     }
@@ -200,7 +202,7 @@ class MirroringTest {
                 assertThat(world.log("t0", 0).end()).isEqualTo(end);
                 assertThat(world.log("t0", 0).truncations()).isZero();
             }
-            assertThat(world.state("t0", 0).errorMessage()).contains("recreated", "delete the destination topic");
+            assertThat(world.state("t0", 0).error()).matches(notice(StatusCode.TOPIC_RECREATED));
         });
     }
 
@@ -264,7 +266,7 @@ class MirroringTest {
             world.source.elect(log);
             world.source.produce(log);
             awaitPermanentFailure(world);
-            assertThat(world.state("t0", 0).errorMessage()).contains(", " + end + ")");
+            assertThat(world.state("t0", 0).error().values()).containsEntry("endOffset", "" + end);
             assertThat(world.log("t0", 0).end()).isEqualTo(end);
         });
     }
@@ -309,7 +311,8 @@ class MirroringTest {
             world.run(60_000);
             assertThat(world.log("t0", 0).end()).isLessThanOrEqualTo(cut);
             assertThat(world.phase("t0")).isEqualTo(Phase.ULE_RECOVERY);
-            assertThat(world.operator.status("t0", 0).errorMessage()).contains("broker " + away.id());
+            assertThat(world.operator.status("t0", 0).notes())
+                    .anyMatch(notice(StatusCode.WAITING, "reason", "broker " + away.id()));
             world.restartAll();
             world.awaitEqual();
         });
@@ -362,7 +365,7 @@ class MirroringTest {
             large.appendLarge(1_100_000);
             world.source.logs("t0").forEach(log -> world.source.produce(log, 5));
             world.await("the failure", () -> world.phase("t0") == Phase.FAILED);
-            assertThat(world.state("t0", 0).errorMessage()).contains(limit, "1048576");
+            assertThat(world.state("t0", 0).error()).matches(notice(StatusCode.FETCH_TOO_LARGE, "reason", 1048576));
             world.await("the other partitions", () -> IntStream.range(1, 6)
                     .allMatch(p -> world.log("t0", p).end() == world.source.log("t0", p).end));
             assertThat(world.states("t0").subList(1, 6))

@@ -1,6 +1,7 @@
 package io.kagami.sim.mirror;
 
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
+import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,6 +15,8 @@ import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.fetch.FetcherWatch;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.source.SourceLog;
@@ -47,8 +50,8 @@ class OutageTest {
         return world.world.node(1).mirrorGauge("partitions", "state", "FAILED");
     }
 
-    private static String sourceStatus(MirrorWorld world) {
-        return world.operator.describe().sourceStatus();
+    private static MirrorHealth health(MirrorWorld world) {
+        return world.operator.describe().health();
     }
 
     @Test
@@ -119,13 +122,13 @@ class OutageTest {
             world.world.node(1).data().under("/t0-").fail(call -> true);
             world.crash(false);
             world.run(2_000);
-            assertThat(world.operator.describe().toString()).contains("the destination log is offline");
-            assertThat(sourceStatus(world)).startsWith("connected; ").contains("t0-0");
+            assertThat(health(world).source()).isEqualTo(StatusCode.CONNECTED.of());
+            assertThat(health(world).notes()).anyMatch(notice(StatusCode.NOT_MIRRORING, "partitions", "t0-0"));
             world.world.node(1).data().repair();
             world.await(
                     "the log", () -> !world.topic("t0").partition(0).offline().contains(1));
             world.run(10_000);
-            assertThat(sourceStatus(world)).isEqualTo("connected");
+            assertThat(health(world)).matches(MirrorHealth::isHealthy);
         });
     }
 
@@ -160,14 +163,13 @@ class OutageTest {
             assertThat(world.phase("t0")).isEqualTo(Phase.MIRRORING);
             MirrorPartitionDescription unstored = world.operator.status("t0", 0);
             assertThat(unstored.state()).as("%s", unstored).isEqualTo("FAILED");
-            assertThat(unstored.errorMessage()).contains("partition state FAILED cannot be stored");
+            assertThat(unstored.notes()).anyMatch(notice(StatusCode.STATE_NOT_STORED, "state", Phase.FAILED));
             assertThat(failedPartitions(world)).isOne();
             world.world.node(1).data().repair();
             world.awaitPhase("t0", Phase.FAILED);
             world.run(2_000);
-            assertThat(world.operator.status("t0", 0).errorMessage())
-                    .isNotEmpty()
-                    .doesNotContain("cannot be stored");
+            assertThat(world.operator.status("t0", 0).error()).isNotNull();
+            assertThat(world.operator.status("t0", 0).notes()).noneMatch(notice(StatusCode.STATE_NOT_STORED));
             assertThat(failedPartitions(world)).isOne();
         });
     }
@@ -189,7 +191,8 @@ class OutageTest {
             assertThat(world.world.scheduler().queuedEvents()).as("timers").isLessThan(events + 20);
             assertThat(world.states("t0"))
                     .allMatch(state -> state.phase() == Phase.MIRRORING && state.retryAttempt() == 0);
-            assertThat(sourceStatus(world)).contains("no connection to the source since 2026-01-01T00:00");
+            assertThat(health(world).source())
+                    .matches(notice(StatusCode.SOURCE_UNREACHABLE, "since", "2026-01-01T00:00"));
             assertThat(world.operator.describe().topics().get(0).partitions()).allMatch(each -> each.lag() == -1);
             List<Long> attempts = world.source.refusedAtMs;
             assertThat(attempts).hasSizeGreaterThan(OUTAGE_MINUTES * 12);
@@ -201,7 +204,7 @@ class OutageTest {
             world.source.dropsConnections = false;
             world.run(7_000);
             world.assertEqual();
-            assertThat(sourceStatus(world)).isEqualTo("connected");
+            assertThat(health(world)).matches(MirrorHealth::isHealthy);
         });
     }
 
@@ -237,11 +240,11 @@ class OutageTest {
             }
             assertThat(world.source.fetches - before).isBetween(connections + 1, connections * (minutes * 60 / 5 + 1));
             assertThat(world.source.fetchConnections).isEqualTo(connections);
-            assertThat(sourceStatus(world)).contains("throttled by a source quota");
+            assertThat(health(world).notes()).contains(StatusCode.SOURCE_QUOTA.of());
             world.assertEqual();
             world.source.throttleMs = 0;
             world.run(10_000);
-            assertThat(sourceStatus(world)).isEqualTo("connected");
+            assertThat(health(world)).matches(MirrorHealth::isHealthy);
         });
     }
 

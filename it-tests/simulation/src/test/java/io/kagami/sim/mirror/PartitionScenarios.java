@@ -6,6 +6,7 @@ import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.sim.source.SourceLog;
 import java.util.Map;
 import java.util.TreeMap;
@@ -64,8 +65,8 @@ abstract class PartitionScenarios {
         return world.operator.status("t0", 0);
     }
 
-    String sourceStatus() {
-        return world.operator.describe().sourceStatus();
+    MirrorHealth health() {
+        return world.operator.describe().health();
     }
 
     void awaitPermanentFailure() {

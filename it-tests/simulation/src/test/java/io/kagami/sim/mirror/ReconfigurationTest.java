@@ -1,9 +1,11 @@
 package io.kagami.sim.mirror;
 
+import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
@@ -68,14 +70,14 @@ class ReconfigurationTest extends PartitionScenarios {
             assertThat(world.states("t0")).allMatch(state -> state.phase() == Phase.MIRRORING);
             assertThat(List.of(0, 1))
                     .noneMatch(partition -> world.writable("t0", partition) || world.writable("t1", partition));
-            assertThat(sourceStatus()).contains("t1 (t1)");
+            assertThat(health().notes()).anyMatch(notice(StatusCode.TOPICS_EXCLUDED, "topics", "t1 (t1)"));
             assertThat(message(world.operator.resume("t1"))).contains("topics.exclude");
 
             world.source.startAll();
             configure("topics.exclude", null);
             ok(world.operator.resume("t1"));
             world.awaitEqual();
-            assertThat(sourceStatus()).doesNotContain("t1");
+            assertThat(health().text()).doesNotContain("t1");
             assertThat(message(world.operator.resume("t1"))).isEqualTo("the topic was not paused");
         });
     }

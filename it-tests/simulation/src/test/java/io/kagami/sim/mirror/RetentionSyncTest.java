@@ -1,5 +1,6 @@
 package io.kagami.sim.mirror;
 
+import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,6 +12,9 @@ import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.SyncNotes;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.config.ConfigResource;
@@ -143,13 +147,14 @@ class RetentionSyncTest extends PartitionScenarios {
         simulate(() -> {
             world.source.defaults.put("min.insync.replicas", "2");
             begin(5);
-            String text = "min.insync.replicas is 2 on the source and 1 on the destination (topic.properties.exclude)";
-            assertThat(sync().notes()).containsExactly("differs: topic t0: " + text);
+            Notice excluded = StatusCode.CONFIG_EXCLUDED.of("min.insync.replicas", 2, 1);
+            assertThat(sync().details())
+                    .isEqualTo(new SyncNotes(List.of(), List.of(excluded.with("topics", "t0")), List.of()));
             assertThat(world.operator.check("t0").findings())
                     .filteredOn(finding -> finding.kind().equals("SYNC"))
                     .extracting(MirrorFinding::severity)
                     .containsExactly(Severity.WARNING);
-            assertThat(stop()).containsExactly(text);
+            assertThat(stop()).containsExactly(excluded.text());
         });
     }
 
@@ -167,7 +172,7 @@ class RetentionSyncTest extends PartitionScenarios {
             restart();
             assertKeepsAllAndStillCopies();
             assertThat(sync().state()).isEqualTo("CONFIG_HELD");
-            assertThat(sync().notes()).isNotEmpty().allMatch(note -> note.contains("--accept-config"));
+            assertThat(sync().details().differences()).isNotEmpty().allMatch(notice(StatusCode.CONFIG_HELD));
             ok(world.operator.recover("t0", Permit.ACCEPT_CONFIG));
             world.awaitEqual();
             assertThat(sync().notes()).isEmpty();
@@ -220,7 +225,8 @@ class RetentionSyncTest extends PartitionScenarios {
             produce(5);
             deleteAllOnSource();
             assertThat(world.phase("t0")).isEqualTo(Phase.FAILED);
-            assertThat(state().errorMessage()).contains(held ? "is held" : "its own retention", "--truncate-local");
+            assertThat(state().error())
+                    .matches(notice(StatusCode.RETENTION_GAP_KEPT, "reason", held ? "is held" : "its own retention"));
             assertThat(copy().batches()).hasSize(5);
             ok(world.operator.recover("t0", Permit.TRUNCATE_LOCAL));
             produce(5);
@@ -255,7 +261,8 @@ class RetentionSyncTest extends PartitionScenarios {
             assertThat(copy().start()).isEqualTo(source.end);
             world.source.stopAll();
             restart();
-            assertThat(String.join("; ", stop())).contains("not read since the broker started", "retention.ms=-1");
+            assertThat(String.join("; ", stop()))
+                    .contains(StatusCode.CONFIGS_NOT_READ.of().text(), "retention.ms=-1");
             restart();
             assertThat(overrides()).containsEntry(RETENTION, "-1").containsEntry("retention.bytes", "-1");
         });
@@ -319,11 +326,11 @@ class RetentionSyncTest extends PartitionScenarios {
             world.source.create("_confluent-metrics", 1);
             world.source.create("_schemas", 1);
             begin(1);
-            assertThat(sourceStatus())
-                    .contains(
-                            "_confluent-metrics: named like a vendor's internal topic",
-                            "topics.exclude=__.*,_confluent.*,_redpanda.*")
-                    .doesNotContain("_schemas");
+            assertThat(health().notes())
+                    .contains(StatusCode.VENDOR_TOPICS
+                            .of("__.*,_confluent.*,_redpanda.*")
+                            .with(Notice.SUBJECTS, "_confluent-metrics"));
+            assertThat(health().text()).doesNotContain("_schemas");
         });
     }
 

@@ -1,13 +1,17 @@
 package io.kagami.sim.mirror;
 
+import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,7 +38,11 @@ class SourceEpochTest extends PartitionScenarios {
             long end = copy().end();
             produceInEpoch(source.epoch + 1_000_000);
             awaitPermanentFailure();
-            assertThat(state().errorMessage()).contains("jumped to " + source.epoch, "--recover");
+            Notice jump = state().error();
+            assertThat(jump).matches(notice(StatusCode.EPOCH_JUMPED, "epoch", source.epoch));
+            world.crash(true);
+            awaitPermanentFailure();
+            assertThat(state().error()).as("after a restart").isEqualTo(jump);
             assertThat(copy().end()).isEqualTo(end);
             ok(world.operator.recover("t0"));
             world.awaitEqual();
@@ -50,11 +58,11 @@ class SourceEpochTest extends PartitionScenarios {
             long end = copy().end();
             produceInEpoch(epoch);
             awaitPermanentFailure();
-            assertThat(state().errorMessage()).contains("exceeds the supported maximum");
+            assertThat(state().error()).matches(notice(StatusCode.EPOCH_TOO_HIGH));
             world.operator.recover("t0");
             world.run(3000);
             awaitPermanentFailure();
-            assertThat(state().errorMessage()).contains("exceeds the supported maximum");
+            assertThat(state().error()).matches(notice(StatusCode.EPOCH_TOO_HIGH));
             assertThat(copy().end()).isEqualTo(end);
         });
     }
@@ -74,12 +82,12 @@ class SourceEpochTest extends PartitionScenarios {
             world.run(25_000);
             assertThat(state().phase()).as("it may be a broker that lags").isEqualTo(Phase.MIRRORING);
             awaitPermanentFailure();
-            assertThat(state().errorMessage()).contains("decreased from " + before + " to " + source.epoch);
+            assertThat(state().error()).isEqualTo(StatusCode.EPOCH_DECREASED.of(before, source.epoch));
             world.operator.recover("t0");
             world.run(10_000);
-            assertThat(String.valueOf(state().errorMessage()))
+            assertThat(Stream.ofNullable(state().error()))
                     .as("now the logs are compared")
-                    .doesNotContain("decreased");
+                    .noneMatch(notice(StatusCode.EPOCH_DECREASED).or(notice(StatusCode.SOURCE_OFFSET_DECREASED)));
             assertThat(copy().end()).isEqualTo(end);
         });
     }
@@ -93,8 +101,9 @@ class SourceEpochTest extends PartitionScenarios {
             long end = copy().end();
             rewriteTailInTheSameEpoch();
             awaitPermanentFailure();
-            assertThat(state().errorMessage())
-                    .contains("from offset " + common + " the source has different records in the same leader epoch");
+            assertThat(state().error())
+                    .matches(notice(
+                            StatusCode.LOGS_DIVERGE, "evidence", "from offset " + common + " ", "same leader epoch"));
             assertThat(copy().end()).isEqualTo(end);
             ok(world.operator.recover("t0", Permit.TRUNCATE_LOCAL));
             world.awaitEqual();

@@ -1,11 +1,14 @@
 package io.kagami.sim.mirror;
 
+import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.errorOf;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Quota;
 import io.kagami.sim.source.SourceLog;
 import java.util.List;
@@ -99,7 +102,10 @@ class SourceTraitsTest extends PartitionScenarios {
             append(source, rewritten);
             source.lead(1, 1);
             awaitPermanentFailure();
-            assertThat(status().errorMessage()).contains("the logs diverge", "[6, 8)");
+            assertThat(status().error()).matches(notice(StatusCode.LOGS_DIVERGE));
+            assertThat(status().error().values())
+                    .containsEntry("startOffset", "6")
+                    .containsEntry("endOffset", "8");
         });
     }
 
@@ -163,7 +169,7 @@ class SourceTraitsTest extends PartitionScenarios {
             append(source, 1);
             world.run(90_000);
             world.awaitPhase("t0", Phase.FAILED);
-            assertThat(state().errorMessage()).contains("UNKNOWN_SERVER_ERROR", "retried until");
+            assertThat(state().error()).isEqualTo(StatusCode.SOURCE_OUTAGE.of(Errors.UNKNOWN_SERVER_ERROR));
             world.source.refused = Errors.NONE;
             world.awaitEqual();
         });
@@ -181,8 +187,10 @@ class SourceTraitsTest extends PartitionScenarios {
             ok(world.operator.start("other.topic"));
             assertThat(world.operator.start("o.*").errorCode()).isNotZero();
             world.awaitEqual();
-            assertThat(sourceStatus()).startsWith("connected");
-            assertThat(sourceStatus().contains("use topic names")).isEqualTo(warns);
+            assertThat(health()).matches(MirrorHealth::isConnected);
+            assertThat(health().notes().stream()
+                            .anyMatch(notice(StatusCode.LISTING_FAILED, "reason", "use topic names")))
+                    .isEqualTo(warns);
         });
     }
 
@@ -193,7 +201,7 @@ class SourceTraitsTest extends PartitionScenarios {
             begin();
             world.run(5000);
             assertThat(world.source.fetches).isLessThan(40);
-            assertThat(sourceStatus()).contains("preferred read replica");
+            assertThat(health().notes()).contains(StatusCode.LEADER_ONLY_FETCH.of(10));
             world.crash(false);
             append(source, 3);
             world.awaitEqual();

@@ -1,6 +1,7 @@
 package io.kagami.sim.mirror;
 
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
+import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,6 +12,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import java.util.List;
@@ -119,7 +121,9 @@ class SyncTest {
                     .isEqualTo(Map.of("retention.ms", "900000", "max.message.bytes", "7700"));
             MirrorSync held = world.operator.sync("configs");
             assertThat(held.state()).isEqualTo("CONFIG_HELD");
-            assertThat(held.notes()).anyMatch(note -> note.contains("t0") && note.contains("from 900000 to 600000"));
+            assertThat(held.details().differences())
+                    .anyMatch(notice(StatusCode.CONFIG_HELD, "topic", "t0")
+                            .and(notice(StatusCode.CONFIG_HELD, "change", "from 900000 to 600000")));
             ok(world.operator.recover("t0", Permit.ACCEPT_CONFIG));
             world.run(1_000);
             assertThat(world.topic("t0").configs()).isEqualTo(world.source.configs.get("t0"));

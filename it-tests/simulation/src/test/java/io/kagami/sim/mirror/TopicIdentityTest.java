@@ -1,5 +1,6 @@
 package io.kagami.sim.mirror;
 
+import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.errorOf;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,6 +11,7 @@ import io.kagami.mirror.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.SourceLog;
 import java.util.List;
 import java.util.Map;
@@ -37,9 +39,10 @@ class TopicIdentityTest extends PartitionScenarios {
         world.awaitEqual();
     }
 
-    private void assertRecreationFound(long end, String reason) {
+    private void assertRecreationFound(long end, StatusCode code, Map<String, String> values) {
         awaitPermanentFailure();
-        assertThat(state().errorMessage()).contains("recreated", reason);
+        assertThat(state().error()).matches(notice(code));
+        assertThat(state().error().values()).containsAllEntriesOf(values);
         assertThat(copy().end()).isEqualTo(end);
         world.await("the ledger entry", () -> !world.ledger().isEmpty());
         assertThat(world.ledger())
@@ -102,10 +105,10 @@ class TopicIdentityTest extends PartitionScenarios {
             world.awaitEqual("t_1");
             world.run(5000);
             assertThat(world.topic("t_1")).isNull();
-            assertThat(sourceStatus()).contains("t_1 (", "t.1");
+            assertThat(health().notes()).anyMatch(notice(StatusCode.TOPICS_NOT_MIRRORED, "topics", "t_1 (", "t.1"));
             world.applications.admin.deleteTopic("t.1");
             world.awaitEqual();
-            assertThat(sourceStatus()).doesNotContain("t_1");
+            assertThat(health().text()).doesNotContain("t_1");
         });
     }
 
@@ -123,7 +126,10 @@ class TopicIdentityTest extends PartitionScenarios {
             long end = copy().end();
             create(1);
             produce(100);
-            assertRecreationFound(end, world.source.topics.get("t0").id.toString());
+            assertRecreationFound(
+                    end,
+                    StatusCode.TOPIC_RECREATED,
+                    Map.of("topicId", world.source.topics.get("t0").id.toString()));
             assertStillFailed(world.operator.recover("t0"));
             world.operator.pause("t0");
             assertStillFailed(world.operator.resume("t0"));
@@ -141,7 +147,10 @@ class TopicIdentityTest extends PartitionScenarios {
             source.epochStarts.clear();
             source.lead(old.leader, old.epoch - source.epoch);
             produce(100);
-            assertRecreationFound(old.end, "its log start offset decreased from " + old.start + " to 0");
+            assertRecreationFound(
+                    old.end,
+                    StatusCode.SOURCE_OFFSET_DECREASED,
+                    Map.of("bound", "log start", "previous", "" + old.start, "offset", "0"));
         });
     }
 }

@@ -14,6 +14,7 @@ import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.MirrorHealth;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -99,14 +100,14 @@ public final class AuditedKagami implements AutoCloseable {
         assertMirrors(mirror);
     }
 
-    public String sourceStatus(String mirror) {
+    public MirrorHealth health(String mirror) {
         try (Operator operator = new Operator(process)) {
-            return operator.describe(mirror).sourceStatus();
+            return operator.describe(mirror).health();
         }
     }
 
     public void awaitStatus(String mirror, String part) {
-        Eventually.succeeds(PATIENCE, () -> assertThat(sourceStatus(mirror)).containsIgnoringCase(part));
+        Eventually.succeeds(PATIENCE, () -> assertThat(health(mirror).text()).containsIgnoringCase(part));
     }
 
     /** Produces a new record at the source and waits until the mirror's topic is identical on both sides. */
@@ -115,7 +116,10 @@ public final class AuditedKagami implements AutoCloseable {
         try {
             Eventually.mirrored(PATIENCE, source.plaintext(), process.bootstrap(), List.of(mirror));
         } catch (ConditionTimeoutException e) {
-            throw new AssertionError("Mirror " + mirror + " is behind. Source status: " + sourceStatus(mirror), e);
+            throw new AssertionError(
+                    "Mirror " + mirror + " is behind. Source status: "
+                            + health(mirror).text(),
+                    e);
         }
         RawComparer.assertIdentical(source.plaintext(), process.bootstrap(), mirror);
     }
