@@ -4,6 +4,7 @@ import io.kagami.broker.api.mirrors.CommandTable;
 import io.kagami.broker.api.mirrors.InspectionHandler;
 import io.kagami.broker.api.mirrors.LedgerHandler;
 import io.kagami.broker.api.mirrors.MirrorHandler;
+import io.kagami.broker.api.mirrors.StateHandler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.coordinator.CoordinatorGroups;
 import io.kagami.broker.core.cluster.ClusterImage;
@@ -17,7 +18,6 @@ import io.kagami.broker.mirror.ports.MirrorChanges;
 import io.kagami.broker.mirror.ports.SalvageLoop;
 import io.kagami.broker.mirror.shard.InternalTopic;
 import io.kagami.broker.mirror.shard.ShardContext;
-import io.kagami.broker.mirror.state.StateHandler;
 import io.kagami.broker.mirror.state.StateStore;
 import io.kagami.broker.mirror.verify.RecordVerifier;
 import io.kagami.broker.partition.Partitions;
@@ -216,7 +216,7 @@ public final class BrokerMirrors implements AutoCloseable {
                 new MirrorHandler(cluster, engine, engine, admission),
                 new InspectionHandler(cluster, engine, inspections, admission, partitions::fullDisks, verifier::verify),
                 new LedgerHandler(cluster, ledger),
-                new StateHandler(cluster, states, local).handlers(),
+                new StateHandler(cluster, states, local),
                 calls::handle);
     }
 

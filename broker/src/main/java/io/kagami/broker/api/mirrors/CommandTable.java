@@ -19,6 +19,7 @@ import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
@@ -26,7 +27,10 @@ import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
+import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
+import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
+import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
@@ -48,7 +52,7 @@ public final class CommandTable {
             MirrorHandler mirrors,
             InspectionHandler inspections,
             LedgerHandler ledger,
-            Map<Short, Handler> states,
+            StateHandler states,
             Handler nodeCalls) {}
 
     private record Command(Guard guard, String auditEvent, Handler handler) {}
@@ -124,9 +128,12 @@ public final class CommandTable {
                         MirrorGuards::readLedger,
                         NOT_AUDITED,
                         withAccess(ReadMirrorLedgerRequest.class, to.ledger::read));
-            case READ_MIRROR_STATES, READ_MIRROR_OFFSETS, BUMP_LEADER_EPOCHS ->
-                interBroker(NOT_AUDITED, to.states.get(api.key()));
-            case WRITE_MIRROR_STATES -> interBroker("mirror.write-states", to.states.get(api.key()));
+            case READ_MIRROR_STATES -> interBroker(NOT_AUDITED, on(ReadMirrorStatesRequest.class, to.states::read));
+            case WRITE_MIRROR_STATES ->
+                interBroker("mirror.write-states", on(WriteMirrorStatesRequest.class, to.states::write));
+            case READ_MIRROR_OFFSETS ->
+                interBroker(NOT_AUDITED, on(ReadMirrorOffsetsRequest.class, to.states::offsets));
+            case BUMP_LEADER_EPOCHS -> interBroker(NOT_AUDITED, on(BumpLeaderEpochsRequest.class, to.states::bump));
             case NODE_CALLS -> interBroker(NOT_AUDITED, to.nodeCalls);
             // The controller listener authorizes and serves these itself.
             case NODE_MESSAGES, POLL_NODE_MESSAGES ->

@@ -333,7 +333,7 @@ public final class MirrorHandler {
     }
 
     /** As other brokers and clusters are told of it. */
-    public static MirroredPosition position(Uuid topicId, int partition, LastPosition at) {
+    static MirroredPosition position(Uuid topicId, int partition, LastPosition at) {
         return new MirroredPosition(
                 topicId, partition, at.mirror(), at.epoch(), at.endOffset(), at.stopId(), at.stoppedAtMs());
     }

@@ -110,7 +110,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     }
 
     /** False while this broker reads its shards at startup. */
-    boolean isLoaded() {
+    public boolean isLoaded() {
         return loaded.isDone();
     }
 
@@ -237,7 +237,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     }
 
     /** For WriteMirrorStates, whose sender names its leader epoch. */
-    CompletionStage<PartitionState> propose(
+    public CompletionStage<PartitionState> propose(
             MirrorPartition partition, PartitionState next, int expectedStateEpoch, int leaderEpoch) {
         return propose(
                 new Writer(idOf(partition), cluster.nodeId(), Writer.ANY_TENURE),

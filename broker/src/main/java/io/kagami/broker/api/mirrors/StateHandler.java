@@ -1,13 +1,12 @@
-package io.kagami.broker.mirror.state;
+package io.kagami.broker.api.mirrors;
 
-import io.kagami.broker.api.Handler;
-import io.kagami.broker.api.mirrors.MirrorHandler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.mirror.StoreRecords;
 import io.kagami.broker.core.mirror.StoredState;
 import io.kagami.broker.mirror.state.StateCalls.Rows;
+import io.kagami.broker.mirror.state.StateStore;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
@@ -16,8 +15,6 @@ import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.MirrorJournal.Fenced;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.Causes;
-import io.kagami.protocol.MirrorError;
-import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
 import io.kagami.protocol.MirrorMessages.LeaderEpochBump;
 import io.kagami.protocol.MirrorMessages.PartitionEpoch;
@@ -28,11 +25,7 @@ import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorStatesResponse;
 import io.kagami.protocol.MirrorMessages.StoredMirrorState;
 import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
-import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.PrivateMessage;
-import io.kagami.protocol.PrivateMessages;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -59,53 +52,28 @@ public final class StateHandler {
         this.local = local;
     }
 
-    public Map<Short, Handler> handlers() {
-        return Map.of(
-                PrivateApi.READ_MIRROR_STATES.key(),
-                handler(PrivateApi.READ_MIRROR_STATES, body -> read((ReadMirrorStatesRequest) body)),
-                PrivateApi.WRITE_MIRROR_STATES.key(),
-                handler(PrivateApi.WRITE_MIRROR_STATES, body -> write((WriteMirrorStatesRequest) body)),
-                PrivateApi.READ_MIRROR_OFFSETS.key(),
-                handler(PrivateApi.READ_MIRROR_OFFSETS, body -> offsets((ReadMirrorOffsetsRequest) body)),
-                PrivateApi.BUMP_LEADER_EPOCHS.key(),
-                handler(PrivateApi.BUMP_LEADER_EPOCHS, body -> bump((BumpLeaderEpochsRequest) body)));
-    }
-
-    private static Handler handler(PrivateApi api, Function<Body, CompletionStage<? extends Body>> answer) {
-        return (request, session) -> answer.apply(((PrivateMessage) request.body()).body())
-                .thenApply(body -> PrivateMessages.response(api, body));
-    }
-
-    private static <T> CompletionStage<T> done(T answer) {
-        return CompletableFuture.completedFuture(answer);
-    }
-
-    /** Null, or why nothing can be said of the mirror now. */
-    private Refused refusal(String mirror) {
+    private void requireLoaded() {
         if (!states.isLoaded()) {
-            return new Refused(Errors.COORDINATOR_LOAD_IN_PROGRESS.code(), "Mirror state is still loading: try again.");
+            throw new Refused(Errors.COORDINATOR_LOAD_IN_PROGRESS.code(), "Mirror state is still loading: try again.");
         }
-        return cluster.image().mirrors().containsKey(mirror)
-                ? null
-                : new Refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror '" + mirror + "'.");
     }
 
-    private CompletionStage<ReadMirrorStatesResponse> read(ReadMirrorStatesRequest asked) {
-        Refused refusal = refusal(asked.mirror());
-        if (refusal != null) {
-            return done(new ReadMirrorStatesResponse(refusal.errorCode(), refusal.getMessage(), List.of()));
+    private void requireMirror(String mirror) {
+        requireLoaded();
+        if (!cluster.image().mirrors().containsKey(mirror)) {
+            throw MirrorHandler.unknown(mirror);
         }
+    }
+
+    CompletionStage<ReadMirrorStatesResponse> read(ReadMirrorStatesRequest request) {
+        requireMirror(request.mirror());
         Stream<TopicImage> topics = cluster.image().topics().values().stream()
-                .filter(topic -> asked.mirror().equals(topic.mirror()))
-                .filter(topic -> asked.topicIds().isEmpty() || asked.topicIds().contains(topic.id()));
+                .filter(topic -> request.mirror().equals(topic.mirror()))
+                .filter(topic ->
+                        request.topicIds().isEmpty() || request.topicIds().contains(topic.id()));
         return readAll(topics, (id, rows) -> Optional.ofNullable(rows.state())
-                        .map(stored -> told(id.topicId(), id.partition(), stored)))
-                .handle((found, failure) -> failure == null
-                        ? new ReadMirrorStatesResponse((short) 0, null, found)
-                        : new ReadMirrorStatesResponse(
-                                Errors.COORDINATOR_NOT_AVAILABLE.code(),
-                                Causes.of(failure).getMessage(),
-                                List.of()));
+                        .map(stored -> toWire(id.topicId(), id.partition(), stored)))
+                .thenApply(found -> new ReadMirrorStatesResponse((short) 0, null, found));
     }
 
     private <T> CompletionStage<List<T>> readAll(
@@ -116,10 +84,15 @@ public final class StateHandler {
                 .toList();
         return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new))
                 .thenApply(all ->
-                        reads.stream().flatMap(read -> read.join().stream()).toList());
+                        reads.stream().flatMap(read -> read.join().stream()).toList())
+                .exceptionally(failure -> {
+                    throw new Refused(
+                            Errors.COORDINATOR_NOT_AVAILABLE.code(),
+                            Causes.of(failure).getMessage());
+                });
     }
 
-    private static StoredMirrorState told(Uuid topicId, int partition, StoredState stored) {
+    private static StoredMirrorState toWire(Uuid topicId, int partition, StoredState stored) {
         PartitionState state = stored.state();
         return new StoredMirrorState(
                 topicId,
@@ -132,13 +105,10 @@ public final class StateHandler {
                 state.errorMessage());
     }
 
-    private CompletionStage<PartitionEpochsResponse> write(WriteMirrorStatesRequest asked) {
-        Refused refusal = refusal(asked.mirror());
-        if (refusal != null) {
-            return done(new PartitionEpochsResponse(refusal.errorCode(), refusal.getMessage(), List.of()));
-        }
+    CompletionStage<PartitionEpochsResponse> write(WriteMirrorStatesRequest request) {
+        requireMirror(request.mirror());
         return all(
-                asked.states(),
+                request.states(),
                 state -> result(state.topicId(), state.partition(), () -> {
                     if (state.leaderEpoch() < 0) {
                         throw new IllegalArgumentException(
@@ -152,7 +122,10 @@ public final class StateHandler {
                             StoreRecords.uncoded(state.errorMessage()));
                     return states.propose(
                                     new MirrorPartition(
-                                            asked.mirror(), name(state.topicId()), state.topicId(), state.partition()),
+                                            request.mirror(),
+                                            name(state.topicId()),
+                                            state.topicId(),
+                                            state.partition()),
                                     next,
                                     state.stateEpoch(),
                                     state.leaderEpoch())
@@ -168,31 +141,21 @@ public final class StateHandler {
         return cluster.image().topic(topicId).map(TopicImage::name).orElse("");
     }
 
-    private CompletionStage<ReadMirrorOffsetsResponse> offsets(ReadMirrorOffsetsRequest asked) {
-        if (!states.isLoaded()) {
-            return done(new ReadMirrorOffsetsResponse(
-                    Errors.COORDINATOR_LOAD_IN_PROGRESS.code(),
-                    "The last mirrored offsets are still loading.",
-                    List.of()));
-        }
+    CompletionStage<ReadMirrorOffsetsResponse> offsets(ReadMirrorOffsetsRequest request) {
+        requireLoaded();
         return readAll(
-                        asked.topicIds().stream().flatMap(id -> cluster.image().topic(id).stream()),
-                        (id, rows) -> Optional.ofNullable(asked.sourceClusterId())
+                        request.topicIds().stream().flatMap(id -> cluster.image().topic(id).stream()),
+                        (id, rows) -> Optional.ofNullable(request.sourceClusterId())
                                 .map(rows.positions()::get)
                                 .map(at -> MirrorHandler.position(id.topicId(), id.partition(), at)))
-                .handle((found, failure) -> failure == null
-                        ? new ReadMirrorOffsetsResponse((short) 0, null, found)
-                        : new ReadMirrorOffsetsResponse(
-                                Errors.COORDINATOR_NOT_AVAILABLE.code(),
-                                Causes.of(failure).getMessage(),
-                                List.of()));
+                .thenApply(found -> new ReadMirrorOffsetsResponse((short) 0, null, found));
     }
 
-    private CompletionStage<PartitionEpochsResponse> bump(BumpLeaderEpochsRequest asked) {
-        return all(asked.partitions(), each -> result(each.topicId(), each.partition(), () -> bump(each)));
+    CompletionStage<PartitionEpochsResponse> bump(BumpLeaderEpochsRequest request) {
+        return all(request.partitions(), each -> result(each.topicId(), each.partition(), () -> raise(each)));
     }
 
-    private CompletionStage<Integer> bump(LeaderEpochBump each) {
+    private CompletionStage<Integer> raise(LeaderEpochBump each) {
         int most = EpochFence.EPOCH_MAX + EpochFence.HEADROOM;
         if (each.leaderEpoch() < 0 || each.leaderEpoch() > most) {
             throw new Refused(
@@ -216,9 +179,9 @@ public final class StateHandler {
     }
 
     private static <T> CompletionStage<PartitionEpochsResponse> all(
-            List<T> asked, Function<T, CompletableFuture<PartitionEpoch>> change) {
+            List<T> request, Function<T, CompletableFuture<PartitionEpoch>> change) {
         List<CompletableFuture<PartitionEpoch>> changes =
-                asked.stream().map(change).toList();
+                request.stream().map(change).toList();
         return CompletableFuture.allOf(changes.toArray(CompletableFuture<?>[]::new))
                 .thenApply(all -> new PartitionEpochsResponse(
                         (short) 0,
