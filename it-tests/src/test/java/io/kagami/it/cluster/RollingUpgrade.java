@@ -26,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -45,6 +46,8 @@ class RollingUpgrade {
     /** A load that saturates the machine starves a starting CLI, which then misses its connection timeout. */
     private static final int SEND_INTERVAL_MS = Integer.getInteger("upgrade.interval.ms", 100);
 
+    private static final long CLI_TIMEOUT_SECONDS = 600;
+    private static final String REMEDY = "finish the upgrade";
     private static final String MIRROR = "dr";
     private static final String GROUP = "readers";
     private static final String LOCAL = "local";
@@ -119,13 +122,7 @@ class RollingUpgrade {
 
             upgrade(1, local);
             if (previousCallsByPosition()) {
-                assertMirroringWaits("node 1 is upgraded", 1, local);
-                upgrade(2, local);
-                assertMirroringWaits("nodes 1 and 2 are upgraded", 3, local);
-                upgrade(3, local);
-                awaitMirrorProgress(3);
-                failOver(previous, 2, STOPPED_EARLY);
-                failOver(current, 1, DRAINED_EARLY, "--drain", "--timeout", "60s");
+                finishWhileMirroringWaits(local);
             } else {
                 assertWorks("node 1 is upgraded", 1, local);
                 failOver(previous, 2, STOPPED_EARLY);
@@ -162,9 +159,26 @@ class RollingUpgrade {
         }
     }
 
+    private void finishWhileMirroringWaits(SteadyLoad local) {
+        spreadLeaders("node 1 is upgraded", 1, local);
+        assertMirroringWaits(1);
+
+        upgrade(2, local);
+        spreadLeaders("nodes 1 and 2 are upgraded", 3, local);
+        CompletableFuture<Cli.Result> drain = CompletableFuture.supplyAsync(
+                () -> mirrors(current, 1, "--stop", "--topics", DRAINED_EARLY, "--drain", "--timeout", "60s"));
+        assertMirroringWaits(3);
+        assertThat(drain).isNotDone();
+
+        upgrade(3, local);
+        assertThat(drain.join().ok().err()).contains(REMEDY);
+        assertWritable(DRAINED_EARLY, Eventually.ends(source.bootstrap(), List.of(DRAINED_EARLY)));
+        awaitMirrorProgress(3);
+        failOver(previous, 2, STOPPED_EARLY);
+    }
+
     /** Clients are served by every node, and both CLIs name the remedy through every node. */
-    private void assertMirroringWaits(String step, int coordinator, SteadyLoad local) {
-        spreadLeaders(step, coordinator, local);
+    private void assertMirroringWaits(int coordinator) {
         assertThat(content(DRAINED_EARLY)).isEqualTo(Reading.all(source.bootstrap(), DRAINED_EARLY, "read_committed"));
         assertThat(content(STOPPED_BEFORE)).isEqualTo(failedOver.get(STOPPED_BEFORE));
         Fill.batches(cluster.bootstrap(), STOPPED_BEFORE, PARTITIONS, 1);
@@ -178,7 +192,7 @@ class RollingUpgrade {
 
                     assertThat(result.out() + result.err())
                             .as("%s through node %d", cli, via)
-                            .contains("finish the upgrade");
+                            .contains(REMEDY);
                 });
             }
         }
@@ -297,6 +311,6 @@ class RollingUpgrade {
         List<String> all = new ArrayList<>(
                 List.of("mirrors", "--bootstrap-server", cluster.node(via).bootstrap(), "--mirror", MIRROR));
         all.addAll(List.of(arguments));
-        return Cli.run(cli.resolve("bin/kagami").toString(), all);
+        return Cli.run(cli.resolve("bin/kagami").toString(), all, Map.of(), CLI_TIMEOUT_SECONDS);
     }
 }
