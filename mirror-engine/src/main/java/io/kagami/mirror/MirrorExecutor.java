@@ -22,9 +22,7 @@ public interface MirrorExecutor {
     long nowMs();
 
     /** Monotonic time, for intervals and deadlines. All mirrors share its origin. */
-    default long elapsedMs() {
-        return nowMs();
-    }
+    long elapsedMs();
 
     /** Uniform in [0, 1). */
     double jitter();

@@ -250,8 +250,8 @@ final class Receipts {
                             marks.endOffset(),
                             marks.aborted(),
                             source.pinned() != null,
-                            trouble)
-                    .with(starts.leftOut(number)));
+                            trouble,
+                            starts.leftOut(number)));
         }
         partitions.sort(Comparator.comparingInt(PartitionReceipt::partition));
         return new Receipt(

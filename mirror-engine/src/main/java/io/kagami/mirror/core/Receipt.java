@@ -71,26 +71,7 @@ public record Receipt(
             boolean sourceSilent,
             List<AbortedTransaction> aborted,
             String remark,
-            LeftOut leftOut) {
-
-        public PartitionReceipt with(LeftOut range) {
-            return new PartitionReceipt(
-                    partition,
-                    lastMirroredEpoch,
-                    lastMirroredOffset,
-                    lastMirroredTimestampMs,
-                    endOffset,
-                    sourceEndOffset,
-                    sourceEndAgeMs,
-                    recordsBehind,
-                    bytesBehind,
-                    msBehind,
-                    sourceSilent,
-                    aborted,
-                    remark,
-                    range);
-        }
-    }
+            LeftOut leftOut) {}
 
     /** A transaction open at the stop. */
     public record AbortedTransaction(long producerId, int producerEpoch, long firstOffset) {}

@@ -31,7 +31,8 @@ public record StopFigures(long sourceEnd, long measuredAtMs, long hadAllAtMs, do
             long endOffset,
             List<AbortedTransaction> aborted,
             boolean sourceSeen,
-            String trouble) {
+            String trouble,
+            LeftOut leftOut) {
         long end = position == null ? -1 : position.endOffset();
         long stoppedAtMs = position == null ? -1 : position.stoppedAtMs();
         long records = sourceEnd < 0 || end < 0 ? -1 : Math.max(0, sourceEnd - end);
@@ -50,7 +51,7 @@ public record StopFigures(long sourceEnd, long measuredAtMs, long hadAllAtMs, do
                 silent,
                 aborted,
                 remark(position, sourceSeen, trouble),
-                LeftOut.NONE);
+                leftOut);
     }
 
     private static long ageMs(long atMs, long nowMs) {

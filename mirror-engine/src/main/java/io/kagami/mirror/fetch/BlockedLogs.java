@@ -7,11 +7,13 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Detaches the partitions of a hung log directory from fetchers that have other partitions, and attaches them when the disk responds.
+ * It also holds back partitions whose destination has no room; they stay MIRRORING, so that wait uses up no retries.
  * It checks only while appends are in flight or partitions are held. Used on the mirror's loop only.
  */
 final class BlockedLogs {
@@ -22,6 +24,7 @@ final class BlockedLogs {
     private final FetcherPool fetchers;
     private final Set<PartitionFetch> writing = new LinkedHashSet<>();
     private final Set<PartitionFetch> held = new LinkedHashSet<>();
+    private final Set<PartitionFetch> full = new LinkedHashSet<>();
     /** Blocked appends that no fetcher waits for any more. */
     private final Set<PartitionFetch> writtenOff = new HashSet<>();
 
@@ -34,7 +37,13 @@ final class BlockedLogs {
     }
 
     boolean holds(PartitionFetch part) {
-        return held.contains(part);
+        return held.contains(part) || full.contains(part);
+    }
+
+    void onNoSpace(PartitionFetch part) {
+        full.add(part);
+        fetchers.detach(part);
+        schedule();
     }
 
     void onAppend(PartitionFetch part) {
@@ -52,12 +61,8 @@ final class BlockedLogs {
 
     private void check() {
         scheduled = false;
-        for (PartitionFetch part : List.copyOf(held)) {
-            if (!part.isLogBlocked()) {
-                held.remove(part);
-                fetchers.attach(part);
-            }
-        }
+        release(held, PartitionFetch::isLogBlocked);
+        release(full, part -> part.isWanted() && mirror.cluster().lacksSpace(part.id()));
         writing.removeIf(part -> !part.isWriting());
         writtenOff.retainAll(writing);
         List<PartitionFetch> blocked =
@@ -70,8 +75,17 @@ final class BlockedLogs {
                 fetchers.all().forEach(SourceFetcher::writeOffResponses);
             }
         }
-        if (!writing.isEmpty() || !held.isEmpty()) {
+        if (!writing.isEmpty() || !held.isEmpty() || !full.isEmpty()) {
             schedule();
+        }
+    }
+
+    private void release(Set<PartitionFetch> parts, Predicate<PartitionFetch> stillBlocked) {
+        for (PartitionFetch part : List.copyOf(parts)) {
+            if (!stillBlocked.test(part)) {
+                parts.remove(part);
+                fetchers.attach(part);
+            }
         }
     }
 

@@ -28,7 +28,6 @@ public final class FetchPipeline {
     private final FetcherPool pool;
     private final PriorityGate priority;
     private final BlockedLogs blocked;
-    private final FullLogs full;
     private final CompactionWatch compaction;
     private final LogStartFollower starts;
     private final RecreatedTopics recreated;
@@ -48,17 +47,15 @@ public final class FetchPipeline {
         this.throttle = new FetchThrottle(mirror, budget);
         this.pool = new FetcherPool(mirror, source, this::newFetcher, this::isHeld);
         this.blocked = new BlockedLogs(mirror, pool);
-        this.full = new FullLogs(mirror, pool);
         this.priority = new PriorityGate(mirror, () -> partitions, pool);
         this.compaction = new CompactionWatch(mirror, pool);
         this.starts = new LogStartFollower(mirror, retention);
         this.recreated = new RecreatedTopics(mirror);
-        this.responses =
-                new FetchResponseHandler(mirror, source, pool, compaction, starts, recreated, probe, blocked, full);
+        this.responses = new FetchResponseHandler(mirror, source, pool, compaction, starts, recreated, probe, blocked);
     }
 
     private boolean isHeld(PartitionFetch part) {
-        return priority.holds(part) || blocked.holds(part) || full.holds(part);
+        return priority.holds(part) || blocked.holds(part);
     }
 
     private SourceFetcher newFetcher(int node) {
@@ -202,7 +199,6 @@ public final class FetchPipeline {
     public void close() {
         priority.close();
         blocked.close();
-        full.close();
         compaction.store(partitions);
         pool.close();
     }

@@ -51,7 +51,6 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
     private final CompactionWatch compaction;
     private final TailCheck tails;
     private final BlockedLogs blocked;
-    private final FullLogs full;
 
     FetchResponseHandler(
             MirrorContext mirror,
@@ -61,10 +60,8 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             LogStartFollower starts,
             RecreatedTopics recreation,
             BatchProbe probe,
-            BlockedLogs blocked,
-            FullLogs full) {
+            BlockedLogs blocked) {
         this.blocked = blocked;
-        this.full = full;
         this.mirror = mirror;
         this.source = source;
         this.fetchers = fetchers;
@@ -331,7 +328,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
                         fetchers.detach(part); // reattached below, at the actual log end offset
                     }
                 }
-                case NO_SPACE -> full.hold(part);
+                case NO_SPACE -> blocked.onNoSpace(part);
                 case NOT_MIRRORED -> {
                     if (current) {
                         fetchers.leaderError(part, false);

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
@@ -124,11 +123,10 @@ public final class ProbeQueue {
             int timeoutMs =
                     Math.min(mirror.config().requestTimeoutMs(), mirror.config().fetchTimeoutMs());
             int waitMs = Math.min(WAITS_MS.get(read.attempt()), timeoutMs / 2);
-            boolean byName = read.key().topicId().equals(Uuid.ZERO_UUID);
             source.send(
                     node,
                     FetchRequests.oneBatch(read.key(), read.offset(), read.leaderEpoch(), waitMs),
-                    Math.min(source.fetchVersionMax(), byName ? FetchRequests.BY_ID - 1 : Short.MAX_VALUE),
+                    source.fetchVersionMax(read.key()),
                     reply -> {
                         inFlightBytes -= read.bytes();
                         try (reply) {

@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
@@ -89,9 +88,7 @@ public final class RangeReader {
         CompletableFuture<Reply> sent = connection.send(
                 FetchRequests.sessionless(
                         key, read.offset(), source.fencingEpoch(topic, key.partition()), waitMs, read.bytes()),
-                Math.min(
-                        source.fetchVersionMax(),
-                        key.topicId().equals(Uuid.ZERO_UUID) ? FetchRequests.BY_ID - 1 : Short.MAX_VALUE));
+                source.fetchVersionMax(key));
         mirror.onLoop(
                 sent,
                 reply -> {

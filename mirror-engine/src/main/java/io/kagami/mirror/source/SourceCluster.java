@@ -326,6 +326,13 @@ public final class SourceCluster {
         return redirects ? LEADER_ONLY_FETCH : Short.MAX_VALUE;
     }
 
+    /** A topic without an id can be fetched only by name. */
+    int fetchVersionMax(SourceKey key) {
+        return key.topicId().equals(Uuid.ZERO_UUID)
+                ? Math.min(fetchVersionMax(), FetchRequests.BY_ID - 1)
+                : fetchVersionMax();
+    }
+
     public OffsetLookup offsets() {
         return offsets;
     }
@@ -432,10 +439,6 @@ public final class SourceCluster {
         return last == null || isWrongCluster()
                 ? List.of()
                 : List.copyOf(last.nodes().values());
-    }
-
-    void coordinator(String group, Consumer<Node> ok, Consumer<Throwable> failed) {
-        mirror.onLoop(client.coordinator((byte) 0, group), ok, failed);
     }
 
     public void reachable() {

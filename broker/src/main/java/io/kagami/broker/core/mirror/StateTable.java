@@ -5,7 +5,6 @@ import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.protocol.LongNames;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,10 +27,6 @@ public final class StateTable {
         this.positions = positions;
         this.synced = synced;
         this.cuts = cuts;
-    }
-
-    public StateTable(Map<StoreKey.OfState, StoredState> states, Map<StoreKey.OfPosition, LastPosition> positions) {
-        this(states, positions, new HashMap<>(), new HashMap<>());
     }
 
     public Map<StoreKey.OfState, StoredState> states() {

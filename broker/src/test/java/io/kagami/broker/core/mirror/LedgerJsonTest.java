@@ -37,7 +37,10 @@ class LedgerJsonTest {
                 5,
                 true,
                 false,
-                List.of(whole, whole.with(new LeftOut(2, 8))),
+                List.of(
+                        whole,
+                        new PartitionReceipt(
+                                0, 3, 10, 11, 12, 13, 14, 3, 300, 15, false, List.of(), null, new LeftOut(2, 8))),
                 List.of(),
                 List.of(),
                 0);
