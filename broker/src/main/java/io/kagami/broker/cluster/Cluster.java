@@ -84,15 +84,4 @@ public interface Cluster extends AutoCloseable {
 
     @Override
     void close();
-
-    /** Creates a topic with one replica. */
-    default CompletionStage<ClusterImage> createTopic(
-            String name,
-            Uuid id,
-            List<Integer> leaderEpochs,
-            Map<String, String> configs,
-            String mirror,
-            Uuid sourceTopicId) {
-        return createTopic(name, id, leaderEpochs, configs, mirror, sourceTopicId, Placement.automatic(1));
-    }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.api.Admissions;
 import io.kagami.broker.api.Repeats;
+import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Releases;
 import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
@@ -200,7 +201,7 @@ class MirrorHandlerTest {
     void aMirrorIsDeletedOnlyWhenAllItsTopicsAreStopped() {
         create("m", Map.of("bootstrap.servers", "a:1"));
         Uuid id = Uuid.randomUuid();
-        cluster.createTopic("t", id, List.of(10), Map.of(), "m", id)
+        cluster.createTopic("t", id, List.of(10), Map.of(), "m", id, Placement.automatic(1))
                 .toCompletableFuture()
                 .join();
         assertThat(delete("m").errorCode()).isEqualTo(MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code());
@@ -227,7 +228,7 @@ class MirrorHandlerTest {
     @Test
     void lastPositionsAndCutsAreToldOfTheTopicsAskedForOnly() {
         Uuid asked = Uuid.randomUuid();
-        cluster.createTopic("asked", asked, List.of(0, 0), Map.of(), null, Uuid.ZERO_UUID)
+        cluster.createTopic("asked", asked, List.of(0, 0), Map.of(), null, Uuid.ZERO_UUID, Placement.automatic(1))
                 .toCompletableFuture()
                 .join();
         DescribeClusterMirrorsResponse told = (DescribeClusterMirrorsResponse)
