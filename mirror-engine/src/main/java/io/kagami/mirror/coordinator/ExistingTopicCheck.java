@@ -142,6 +142,13 @@ final class ExistingTopicCheck {
     }
 
     private void store(Consumer<TopicResult> then) {
+        if (mirror.cluster()
+                .topic(topic.name())
+                .filter(now -> now.desiredIndex() > destination.desiredIndex())
+                .isPresent()) {
+            then.accept(TopicResults.superseded(topic.name()));
+            return;
+        }
         mirror.onLoop(
                 mirror.cluster().adoptMirrorTopic(mirror.name(), topic.name(), topic.topicId(), permits),
                 adopted -> then.accept(TopicResults.ok(topic.name())),

@@ -382,7 +382,10 @@ final class TopicStarter {
                             + "destination topic first (kafka-topics --delete)"));
             return;
         }
-        new ExistingTopicCheck(mirror, source, previewer, acls, topic, destination, permits, done).begin();
+        // A repeated command can race with its first operation, which a new coordinator has resumed.
+        Consumer<TopicResult> checked = result -> done.accept(
+                result.errorCode() != 0 && startedMeanwhile(topic, permits) ? TopicResults.ok(topic.name()) : result);
+        new ExistingTopicCheck(mirror, source, previewer, acls, topic, destination, permits, checked).begin();
     }
 
     private void create(
@@ -397,7 +400,7 @@ final class TopicStarter {
             epochs.put(info.partition(), EpochFence.initial(info.leaderEpoch()));
         }
         Optional<Refused> problem = mirror.cluster().creationProblem(topic.name(), epochs.size());
-        if (problem.isPresent() && !startedMeanwhile(topic)) {
+        if (problem.isPresent() && !startedMeanwhile(topic, Set.of())) {
             done.accept(TopicResults.failed(topic.name(), problem.get()));
             return;
         }
@@ -425,18 +428,19 @@ final class TopicStarter {
                 mirror.cluster().createMirrorTopic(mirror.name(), topic.name(), topic.topicId(), epochs, configs),
                 created -> done.accept(TopicResults.ok(topic.name())),
                 failure -> done.accept(
-                        startedMeanwhile(topic)
+                        startedMeanwhile(topic, Set.of())
                                 ? TopicResults.ok(topic.name())
                                 : TopicResults.failed(topic.name(), failure)));
     }
 
     /** Discovery and a start command may race to create a topic; both then succeed. */
-    private boolean startedMeanwhile(ClusterMetadata.Topic topic) {
+    private boolean startedMeanwhile(ClusterMetadata.Topic topic, Set<Permit> permits) {
         return mirror.cluster()
                 .topic(topic.name())
                 .filter(destination ->
                         mirror.name().equals(destination.mirror()) && destination.desired() == Desired.MIRRORING)
                 .filter(destination -> destination.sourceTopicId().equals(topic.topicId()))
+                .filter(destination -> destination.permits().containsAll(permits))
                 .isPresent();
     }
 }
