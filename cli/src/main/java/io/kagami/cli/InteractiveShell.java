@@ -11,10 +11,7 @@ import io.kagami.cli.view.TerminalText;
 import io.kagami.cli.wire.Groups;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
-import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
-import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
-import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.ClusterMetadata;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -118,9 +115,6 @@ final class InteractiveShell {
     }
 
     private static List<String> mirrors(Wire wire) {
-        ListClusterMirrorsResponse response = wire.mirrors(
-                PrivateApi.LIST_CLUSTER_MIRRORS, new ListClusterMirrorsRequest(), ListClusterMirrorsResponse.class);
-        wire.check(response.errorCode(), response.errorMessage(), "Cannot list the mirrors");
-        return response.mirrors().stream().map(MirrorListing::mirror).toList();
+        return wire.listMirrors().stream().map(MirrorListing::mirror).toList();
     }
 }

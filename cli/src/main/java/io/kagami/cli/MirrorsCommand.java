@@ -399,10 +399,7 @@ final class MirrorsCommand implements Callable<Integer> {
     }
 
     private int list(Wire wire) {
-        ListClusterMirrorsResponse answer = wire.mirrors(
-                PrivateApi.LIST_CLUSTER_MIRRORS, new ListClusterMirrorsRequest(), ListClusterMirrorsResponse.class);
-        wire.check(answer.errorCode(), answer.errorMessage(), "Cannot list the mirrors");
-        List<MirrorListing> mirrors = answer.mirrors().stream()
+        List<MirrorListing> mirrors = wire.listMirrors().stream()
                 .filter(listing -> mirror == null || listing.mirror().equals(mirror))
                 .toList();
         if (mirror != null && mirrors.isEmpty()) {

@@ -75,7 +75,8 @@ class MirrorsCommandTest {
             })
     void wrongUsageEndsWithTwoAndAHint(String line) {
         shell.cluster.answers.put(
-                PrivateApi.DESCRIBE_CLUSTER_MIRRORS, new DescribeClusterMirrorsResponse((short) 0, null, List.of()));
+                PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
+                new DescribeClusterMirrorsResponse((short) 0, null, null, List.of(), List.of(), List.of()));
         int code = shell.run(line.isEmpty() ? new String[0] : line.split(" "));
         assertThat(code).as(line).isEqualTo(2);
         assertThat(shell.err()).contains("--help");
@@ -122,7 +123,10 @@ class MirrorsCommandTest {
                 new DescribeClusterMirrorsResponse(
                         (short) 0,
                         null,
-                        List.of(new MirrorDescription("m", (short) 0, null, null, "k:9092", status, List.of(topic)))));
+                        null,
+                        List.of(new MirrorDescription("m", (short) 0, null, null, "k:9092", status, List.of(topic))),
+                        List.of(),
+                        List.of()));
 
         assertThat(shell.run("mirrors", "--describe")).isZero();
         assertThat(shell.out()).containsPattern("orders +0 +[?] +[?] +[?] +UNKNOWN");
@@ -140,7 +144,12 @@ class MirrorsCommandTest {
     private static DescribeClusterMirrorsResponse source(Notice state) {
         MirrorHealth health = new MirrorHealth(state, List.of(), List.of());
         return new DescribeClusterMirrorsResponse(
-                (short) 0, null, List.of(Described.mirror("m", health, List.of(), List.of())));
+                (short) 0,
+                null,
+                null,
+                List.of(Described.mirror("m", health, List.of(), List.of())),
+                List.of(),
+                List.of());
     }
 
     @Test
@@ -159,7 +168,8 @@ class MirrorsCommandTest {
         shell.cluster.answers.put(PrivateApi.CREATE_CLUSTER_MIRROR, DONE);
         shell.cluster.answers.put(
                 PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
-                new DescribeClusterMirrorsResponse((short) 31, "not for this user", List.of()));
+                new DescribeClusterMirrorsResponse(
+                        (short) 31, "not for this user", null, List.of(), List.of(), List.of()));
         assertThat(shell.run("mirrors", "--create", "--mirror", "m", "--source", "k:9092"))
                 .isZero();
         assertThat(shell.out()).isEqualTo("Created mirror m.\n");
@@ -346,7 +356,8 @@ class MirrorsCommandTest {
                 PrivateApi.READ_MIRROR_LEDGER, new ReadMirrorLedgerResponse((short) 0, null, List.of(), -1));
         shell.cluster.answers.put(
                 PrivateApi.LIST_CLUSTER_MIRRORS,
-                new ListClusterMirrorsResponse((short) 0, null, List.of(new MirrorListing("m", 1, "x", "k1:9092"))));
+                new ListClusterMirrorsResponse(
+                        (short) 0, null, List.of(new MirrorListing("m", 1, "x", "k1:9092", null))));
         assertThat(shell.run("ledger")).isZero();
         assertThat(shell.err()).contains("No entries", "--receipt").doesNotContain("Nothing was lost");
         assertThat(shell.run("ledger", "--mirror", "m")).isZero();
@@ -400,8 +411,8 @@ class MirrorsCommandTest {
                         (short) 0,
                         null,
                         List.of(
-                                new MirrorListing("a-to-b", 12, "gx7qT1", "k1:9092,k2:9092"),
-                                new MirrorListing("c", 0, null, "k3:9092"))));
+                                new MirrorListing("a-to-b", 12, "gx7qT1", "k1:9092,k2:9092", null),
+                                new MirrorListing("c", 0, null, "k3:9092", null))));
         assertThat(shell.run("mirrors", "--list")).isZero();
         assertThat(shell.out())
                 .isEqualTo(
@@ -438,7 +449,9 @@ class MirrorsCommandTest {
                 new ListClusterMirrorsResponse(
                         (short) 0,
                         null,
-                        List.of(new MirrorListing("a", 1, "x", "k1:9092"), new MirrorListing("b", 2, "y", "k2:9092"))));
+                        List.of(
+                                new MirrorListing("a", 1, "x", "k1:9092", null),
+                                new MirrorListing("b", 2, "y", "k2:9092", null))));
         assertThat(shell.run("mirrors", "--list", "--mirror", "b")).isZero();
         assertThat(shell.out()).contains("k2:9092").doesNotContain("k1:9092");
         assertThat(shell.run("mirrors", "--list", "--mirror", "c")).isEqualTo(1);
@@ -582,8 +595,11 @@ class MirrorsCommandTest {
                 new DescribeClusterMirrorsResponse(
                         (short) 0,
                         null,
+                        null,
                         List.of(new MirrorDescription(
-                                "x", MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), null, null, null, null, List.of()))));
+                                "x", MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), null, null, null, null, List.of())),
+                        List.of(),
+                        List.of()));
         assertThat(shell.run("mirrors", "--describe", "--mirror", "x")).isEqualTo(1);
         assertThat(shell.err()).contains("mirror x", "UNKNOWN_CLUSTER_MIRROR");
         assertThat(shell.out()).isEmpty();
@@ -598,6 +614,7 @@ class MirrorsCommandTest {
                 new DescribeClusterMirrorsResponse(
                         (short) 0,
                         null,
+                        null,
                         List.of(new MirrorDescription(
                                 "m",
                                 (short) 0,
@@ -611,7 +628,9 @@ class MirrorsCommandTest {
                                         new MirrorSync("groups", "FAILED", "no coordinator", -1, List.of("2 groups")),
                                         new MirrorSync("configs", "CONFIG_HELD", null, 5, List.of("t: retention.ms"))),
                                 20,
-                                List.of(new MirrorLoss("RETENTION_GAP", 2), new MirrorLoss("TRUNCATED", 1))))));
+                                List.of(new MirrorLoss("RETENTION_GAP", 2), new MirrorLoss("TRUNCATED", 1)))),
+                        List.of(),
+                        List.of()));
         assertThat(shell.run("mirrors", "--describe", "--failed")).isZero();
         assertThat(shell.out())
                 .isEqualTo(
@@ -657,6 +676,7 @@ class MirrorsCommandTest {
                 new DescribeClusterMirrorsResponse(
                         (short) 0,
                         null,
+                        null,
                         List.of(new MirrorDescription(
                                 "a-to-b",
                                 (short) 0,
@@ -697,6 +717,8 @@ class MirrorsCommandTest {
                                                         5,
                                                         9000,
                                                         0,
-                                                        null))))))));
+                                                        null)))))),
+                        List.of(),
+                        List.of()));
     }
 }

@@ -41,7 +41,8 @@ class ShellInterpreterTest {
     void connect(@TempDir Path dir) throws IOException {
         cluster.answers.put(
                 PrivateApi.LIST_CLUSTER_MIRRORS,
-                new ListClusterMirrorsResponse((short) 0, null, List.of(new MirrorListing("prod", 1, "id", "k:9092"))));
+                new ListClusterMirrorsResponse(
+                        (short) 0, null, List.of(new MirrorListing("prod", 1, "id", "k:9092", null))));
         cluster.answers.put(
                 PrivateApi.STOP_MIRROR_TOPICS,
                 new MirrorResponse((short) 0, null, List.of(new TopicResult("a", (short) 0, null)), List.of()));

@@ -30,7 +30,7 @@ class StatusCodesTest {
                 PrivateApi.CREATE_CLUSTER_MIRROR, new MirrorResponse((short) 0, null, List.of(), List.of()));
         shell.cluster.answers.put(
                 PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
-                new DescribeClusterMirrorsResponse((short) 0, null, List.of(mirror)));
+                new DescribeClusterMirrorsResponse((short) 0, null, null, List.of(mirror), List.of(), List.of()));
         assertThat(shell.run(command.split(" "))).isZero();
     }
 

@@ -165,10 +165,6 @@ public final class MirrorMessages {
         public MirrorListing(String mirror, int topics, String sourceClusterId, String servers, String sourceStatus) {
             this(mirror, topics, sourceClusterId, servers, sourceStatus, null);
         }
-
-        public MirrorListing(String mirror, int topics, String sourceClusterId, String sourceBootstrapServers) {
-            this(mirror, topics, sourceClusterId, sourceBootstrapServers, null);
-        }
     }
 
     /**
@@ -277,11 +273,7 @@ public final class MirrorMessages {
             List<MirrorDescription> mirrors,
             List<MirroredPosition> positions,
             @Tag(0) List<MirroredCut> cuts)
-            implements ResponseBody {
-        public DescribeClusterMirrorsResponse(short errorCode, String errorMessage, List<MirrorDescription> mirrors) {
-            this(errorCode, errorMessage, null, mirrors, List.of(), List.of());
-        }
-    }
+            implements ResponseBody {}
 
     /**
      * A log of the answering cluster was cut for a mirror, of whatever source: what it has there now is not what others copied before.

@@ -1,9 +1,8 @@
 package io.kagami.broker.coordinator;
 
 import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import java.util.ArrayList;
@@ -11,10 +10,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,10 +28,9 @@ final class ShardedTopic<H extends ShardRuntime<?, ?>> {
     private final Cluster cluster;
     private final Partitions partitions;
     private final String name;
-    private final CoordinatorTopic wanted;
+    private final InternalTopic topic;
     private final Maker<H> maker;
     private final Map<Integer, H> hosts = new ConcurrentHashMap<>();
-    private final AtomicReference<CompletableFuture<ClusterImage>> creating = new AtomicReference<>();
     private volatile boolean closed;
 
     /** @param wanted when the topic is not there yet; one that is there is taken as it is */
@@ -42,34 +38,14 @@ final class ShardedTopic<H extends ShardRuntime<?, ?>> {
         this.cluster = cluster;
         this.partitions = partitions;
         this.name = name;
-        this.wanted = wanted;
+        this.topic =
+                new InternalTopic(cluster, name, wanted.partitions(), wanted.replicationFactor(), wanted.configs());
         this.maker = maker;
     }
 
-    /** Makes sure that the topic exists; completes when its metadata is there. */
+    /** Creates the topic unless it exists. */
     CompletionStage<Void> ensure() {
-        if (cluster.image().topics().containsKey(name)) {
-            return CompletableFuture.completedFuture(null);
-        }
-        CompletableFuture<ClusterImage> mine = new CompletableFuture<>();
-        CompletableFuture<ClusterImage> other = creating.compareAndExchange(null, mine);
-        if (other != null) {
-            return other.thenApply(image -> null);
-        }
-        LOG.atInfo().addKeyValue("partitions", wanted.partitions()).log("Creating the topic " + name);
-        cluster.createInternalTopic(name, wanted.partitions(), wanted.configs(), wanted.replicationFactor())
-                .whenComplete((image, failure) -> {
-                    creating.set(null);
-                    if (failure == null || cluster.image().topics().containsKey(name)) {
-                        mine.complete(image);
-                    } else {
-                        LOG.atWarn()
-                                .addKeyValue("reason", failure.toString())
-                                .log("The topic " + name + " could not be created");
-                        mine.completeExceptionally(failure);
-                    }
-                });
-        return mine.thenApply(image -> null);
+        return topic.ensure();
     }
 
     /** The partition that holds this key; empty while there is no such topic. */
@@ -95,7 +71,7 @@ final class ShardedTopic<H extends ShardRuntime<?, ?>> {
 
     /** -1 while there is no such topic. */
     int partitionOf(String key) {
-        int count = count();
+        int count = topic.partitions();
         return count == 0 ? -1 : OffsetsTopic.partitionOf(key, count);
     }
 
@@ -110,7 +86,7 @@ final class ShardedTopic<H extends ShardRuntime<?, ?>> {
     /** The hosts of all partitions that this broker leads. */
     List<H> all() {
         List<H> list = new ArrayList<>();
-        int count = count();
+        int count = topic.partitions();
         for (int i = 0; i < count; i++) {
             host(i).ifPresent(list::add);
         }
@@ -144,11 +120,6 @@ final class ShardedTopic<H extends ShardRuntime<?, ?>> {
             // the periodic task must not end; requests meet the same trouble and show it to the client
             LOG.atWarn().setCause(e).log("Coordinator shards could not be opened");
         }
-    }
-
-    private int count() {
-        TopicImage image = cluster.image().topics().get(name);
-        return image == null ? 0 : image.partitions();
     }
 
     /** Every tenure gets a new host, and so does a partition that was deleted and made again. */

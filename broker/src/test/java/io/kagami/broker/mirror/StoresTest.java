@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Releases;
@@ -19,7 +20,6 @@ import io.kagami.broker.core.mirror.LedgerJson;
 import io.kagami.broker.mirror.ledger.LedgerCalls;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Line;
 import io.kagami.broker.mirror.ledger.LedgerStore;
-import io.kagami.broker.mirror.shard.InternalTopic;
 import io.kagami.broker.mirror.shard.LogBytes;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.state.StateCalls;

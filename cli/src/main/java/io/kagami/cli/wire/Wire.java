@@ -2,6 +2,9 @@ package io.kagami.cli.wire;
 
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
@@ -16,6 +19,7 @@ import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.client.UnsupportedApi;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -174,5 +178,12 @@ public final class Wire implements AutoCloseable {
     public void close() {
         disconnect();
         client.close();
+    }
+
+    public List<MirrorListing> listMirrors() {
+        ListClusterMirrorsResponse response = mirrors(
+                PrivateApi.LIST_CLUSTER_MIRRORS, new ListClusterMirrorsRequest(), ListClusterMirrorsResponse.class);
+        check(response.errorCode(), response.errorMessage(), "Cannot list the mirrors");
+        return response.mirrors();
     }
 }

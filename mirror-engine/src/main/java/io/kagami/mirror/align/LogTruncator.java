@@ -310,19 +310,17 @@ final class LogTruncator {
     /** The mark includes the group, because several groups can have the same offset. */
     private LedgerEntry rewound(PartitionAlignment part, Plan plan, String group, long from) {
         long mark = (plan.mark() << 32) ^ (group.hashCode() & 0xffff_ffffL);
-        return new LedgerEntry(
-                mirror.executor().nowMs(),
-                mirror.name(),
-                part.id().topic(),
-                part.id().topicId(),
-                part.id().partition(),
-                Kind.GROUP_REWOUND,
-                plan.rewindTo(),
-                from - 1,
-                mark,
-                -1,
-                "group " + Printable.shorten(group) + " had committed " + from + " and was reset to " + plan.rewindTo(),
-                null);
+        return part.id()
+                .ledgerEntry(
+                        mirror.executor().nowMs(),
+                        Kind.GROUP_REWOUND,
+                        plan.rewindTo(),
+                        from - 1,
+                        mark,
+                        -1,
+                        "group " + Printable.shorten(group) + " had committed " + from + " and was reset to "
+                                + plan.rewindTo(),
+                        null);
     }
 
     private CompletionStage<Optional<Salvaged>> salvage(PartitionAlignment part, Plan plan, Position at) {
@@ -336,21 +334,18 @@ final class LogTruncator {
         String kept = !removesRecords(plan, at) || salvaged.isPresent()
                 ? ""
                 : mirror.config().salvage() ? "; nothing to salvage" : "; not salvaged";
-        return new LedgerEntry(
-                mirror.executor().nowMs(),
-                mirror.name(),
-                part.id().topic(),
-                part.id().topicId(),
-                part.id().partition(),
-                plan.kind(),
-                plan.firstLost(),
-                plan.lastLost(),
-                plan.mark(),
-                // Salvaged bytes precede a gap; the size of the gap is unknown.
-                plan.kind() == Kind.RETENTION_GAP
-                        ? -1
-                        : salvaged.map(Salvaged::bytes).orElse(-1L),
-                plan.why() + kept,
-                salvaged.orElse(null));
+        return part.id()
+                .ledgerEntry(
+                        mirror.executor().nowMs(),
+                        plan.kind(),
+                        plan.firstLost(),
+                        plan.lastLost(),
+                        plan.mark(),
+                        // Salvaged bytes precede a gap; the size of the gap is unknown.
+                        plan.kind() == Kind.RETENTION_GAP
+                                ? -1
+                                : salvaged.map(Salvaged::bytes).orElse(-1L),
+                        plan.why() + kept,
+                        salvaged.orElse(null));
     }
 }

@@ -279,19 +279,9 @@ final class TruncationPlanner {
     }
 
     private LedgerEntry gapEntry(PartitionAlignment part, long first, long sourceStart, long mark, String action) {
-        return new LedgerEntry(
-                mirror.executor().nowMs(),
-                mirror.name(),
-                part.id().topic(),
-                part.id().topicId(),
-                part.id().partition(),
-                Kind.RETENTION_GAP,
-                first,
-                sourceStart - 1,
-                mark,
-                -1,
-                action,
-                null);
+        return part.id()
+                .ledgerEntry(
+                        mirror.executor().nowMs(), Kind.RETENTION_GAP, first, sourceStart - 1, mark, -1, action, null);
     }
 
     private void recordGap(

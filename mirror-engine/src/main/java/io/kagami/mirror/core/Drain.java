@@ -45,8 +45,4 @@ public record Drain(long sourceEnd, long stillSinceMs, long measuredAtMs, String
                 measured,
                 drained ? null : "caught up; waiting until the source has been idle for " + STILL_MS / 1000 + " s");
     }
-
-    public boolean drained() {
-        return reason == null;
-    }
 }

@@ -80,17 +80,6 @@ public final class OffsetRules {
         return new Verdict.Diverged(answer.epoch(), answer.endOffset());
     }
 
-    /**
-     * The would-be cut after a divergence.
-     *
-     * @param sourceEnd end of the common epoch at the source
-     * @param localEndOfEpoch end of that epoch here, or -1 when it is not in the local history (then nothing above sourceEnd is common)
-     */
-    public static long cut(long sourceEnd, long localEndOfEpoch, long localStart, long localEnd) {
-        long cut = localEndOfEpoch < 0 ? sourceEnd : Math.min(sourceEnd, localEndOfEpoch);
-        return Math.max(localStart, Math.min(cut, localEnd));
-    }
-
     /** Lag in records; -1 when the source's end is unknown or behind ours (its high watermark lags), never a made-up 0. */
     public static long lag(long sourceHighWatermark, long localEnd, boolean current) {
         return !current || sourceHighWatermark < localEnd ? -1 : sourceHighWatermark - localEnd;

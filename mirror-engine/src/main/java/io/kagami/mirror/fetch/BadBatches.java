@@ -140,18 +140,15 @@ final class BadBatches {
     }
 
     private LedgerEntry entry(PartitionFetch part, BadBatch bad, String text, Salvaged file) {
-        return new LedgerEntry(
-                mirror.executor().nowMs(),
-                mirror.name(),
-                part.id().topic(),
-                part.id().topicId(),
-                part.id().partition(),
-                Kind.QUARANTINED,
-                bad.firstOffset(),
-                bad.nextOffset() - 1,
-                bad.epoch(),
-                bad.bytes(),
-                text + "; the batch was quarantined and skipped",
-                file);
+        return part.id()
+                .ledgerEntry(
+                        mirror.executor().nowMs(),
+                        Kind.QUARANTINED,
+                        bad.firstOffset(),
+                        bad.nextOffset() - 1,
+                        bad.epoch(),
+                        bad.bytes(),
+                        text + "; the batch was quarantined and skipped",
+                        file);
     }
 }

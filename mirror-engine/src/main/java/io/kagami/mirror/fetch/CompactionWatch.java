@@ -138,21 +138,19 @@ final class CompactionWatch {
 
     private void declare(PartitionFetch part, Position at, Completeness since, Moment now) {
         long action = part.owner().action();
-        LedgerEntry entry = new LedgerEntry(
-                now.wallMs(),
-                mirror.name(),
-                part.id().topic(),
-                part.id().topicId(),
-                part.id().partition(),
-                Kind.COMPACTION_GAP,
-                at.endOffset(),
-                Math.max(at.endOffset(), part.sourceEnd() - 1),
-                at.lastBatchEpoch(),
-                -1,
-                "the topic is compacted and this partition had not caught up since "
-                        + Instant.ofEpochMilli(since.atMs()) + ", longer than " + RETENTION + " (" + retentionMs(part)
-                        + "): keys deleted on the source in that time may remain on the destination until the topic is recopied",
-                null);
+        LedgerEntry entry = part.id()
+                .ledgerEntry(
+                        now.wallMs(),
+                        Kind.COMPACTION_GAP,
+                        at.endOffset(),
+                        Math.max(at.endOffset(), part.sourceEnd() - 1),
+                        at.lastBatchEpoch(),
+                        -1,
+                        "the topic is compacted and this partition had not caught up since "
+                                + Instant.ofEpochMilli(since.atMs()) + ", longer than " + RETENTION + " ("
+                                + retentionMs(part)
+                                + "): keys deleted on the source in that time may remain on the destination until the topic is recopied",
+                        null);
         part.assignment().suspend();
         fetchers.detach(part);
         mirror.onLoop(

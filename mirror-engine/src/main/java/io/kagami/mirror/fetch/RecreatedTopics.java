@@ -40,19 +40,16 @@ final class RecreatedTopics {
             return;
         }
         long end = at.get().endOffset();
-        LedgerEntry entry = new LedgerEntry(
-                mirror.executor().nowMs(),
-                mirror.name(),
-                part.id().topic(),
-                part.id().topicId(),
-                part.id().partition(),
-                Kind.SOURCE_RECREATED,
-                end,
-                Math.max(end, part.sourceEnd()) - 1,
-                mark,
-                -1,
-                why + "; the new topic is not mirrored, and the destination keeps its records",
-                null);
+        LedgerEntry entry = part.id()
+                .ledgerEntry(
+                        mirror.executor().nowMs(),
+                        Kind.SOURCE_RECREATED,
+                        end,
+                        Math.max(end, part.sourceEnd()) - 1,
+                        mark,
+                        -1,
+                        why + "; the new topic is not mirrored, and the destination keeps its records",
+                        null);
         mirror.onLoop(mirror.ledger().add(entry), written -> {}, failure -> {
             LOG.atWarn()
                     .addKeyValue("mirror", mirror.name())

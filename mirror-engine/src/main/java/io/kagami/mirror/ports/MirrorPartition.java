@@ -1,5 +1,8 @@
 package io.kagami.mirror.ports;
 
+import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.LedgerEntry.Kind;
+import io.kagami.mirror.core.Salvaged;
 import org.apache.kafka.common.Uuid;
 
 /** Names one mirror partition on this side; {@code topicId} is the local topic's id. */
@@ -7,5 +10,11 @@ public record MirrorPartition(String mirror, String topic, Uuid topicId, int par
     @Override
     public String toString() {
         return topic + "-" + partition;
+    }
+
+    public LedgerEntry ledgerEntry(
+            long timeMs, Kind kind, long first, long last, long mark, long bytes, String action, Salvaged salvaged) {
+        return new LedgerEntry(
+                timeMs, mirror, topic, topicId, partition, kind, first, last, mark, bytes, action, salvaged);
     }
 }

@@ -16,9 +16,6 @@ import java.util.stream.Stream;
  * @param notes what other nodes report about their own connection to the source
  */
 public record StatusSnapshot(Map<String, List<PartitionStatus>> byTopic, List<Notice> notes) {
-    public StatusSnapshot(Map<String, List<PartitionStatus>> byTopic) {
-        this(byTopic, List.of());
-    }
 
     public StatusSnapshot {
         byTopic = Collections.unmodifiableMap(new TreeMap<>(byTopic));

@@ -102,18 +102,6 @@ class DecisionTablesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        // sourceEnd, localEndOfEpoch, localStart, localEnd, cut
-        "40, 45, 0, 50, 40",
-        "60, 45, 0, 50, 45",
-        "60, -1, 0, 50, 50",
-        "5, 45, 10, 50, 10",
-    })
-    void theWouldBeCutLiesInsideTheLocalLog(long sourceEnd, long ours, long start, long end, long cut) {
-        assertThat(OffsetRules.cut(sourceEnd, ours, start, end)).isEqualTo(cut);
-    }
-
-    @ParameterizedTest
     @CsvSource({"100, 90, true, 10", "100, 100, true, 0", "99, 100, true, -1", "100, 90, false, -1", "-1, 0, true, -1"})
     void lagIsNeverZeroWhenItIsUnknown(long source, long local, boolean current, long lag) {
         assertThat(OffsetRules.lag(source, local, current)).isEqualTo(lag);

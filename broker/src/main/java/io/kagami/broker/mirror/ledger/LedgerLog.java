@@ -1,11 +1,11 @@
 package io.kagami.broker.mirror.ledger;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.mirror.LedgerJson;
 import io.kagami.broker.core.mirror.StoreRow;
 import io.kagami.broker.mirror.shard.GroupCommit;
-import io.kagami.broker.mirror.shard.InternalTopic;
 import io.kagami.broker.mirror.shard.LedShards;
 import io.kagami.broker.mirror.shard.LedShards.Shard;
 import io.kagami.broker.mirror.shard.LogScan;

@@ -1,10 +1,10 @@
 package io.kagami.broker.mirror.ledger;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.core.mirror.IncidentEntries;
 import io.kagami.broker.core.mirror.LedgerJson;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Page;
-import io.kagami.broker.mirror.shard.InternalTopic;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.shard.ShardRouter;
 import io.kagami.mirror.core.LedgerEntry;

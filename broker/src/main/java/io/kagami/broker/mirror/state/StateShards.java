@@ -1,6 +1,7 @@
 package io.kagami.broker.mirror.state;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
@@ -12,7 +13,6 @@ import io.kagami.broker.core.mirror.StoreRow;
 import io.kagami.broker.core.mirror.StoredKeys;
 import io.kagami.broker.mirror.ports.ClusterLeadership;
 import io.kagami.broker.mirror.shard.GroupCommit;
-import io.kagami.broker.mirror.shard.InternalTopic;
 import io.kagami.broker.mirror.shard.LedShards;
 import io.kagami.broker.mirror.shard.LedShards.Shard;
 import io.kagami.broker.mirror.shard.ShardContext;

@@ -1,6 +1,7 @@
 package io.kagami.broker.mirror.state;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.coordinator.CurrentImage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.Mirroring;
@@ -11,7 +12,6 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.core.mirror.StoreKey;
 import io.kagami.broker.core.mirror.StoredKeys;
-import io.kagami.broker.mirror.shard.InternalTopic;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.shard.ShardRouter;
 import io.kagami.broker.mirror.state.StateCalls.Rows;

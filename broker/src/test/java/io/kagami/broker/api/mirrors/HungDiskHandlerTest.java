@@ -89,7 +89,7 @@ class HungDiskHandlerTest {
         DescribeClusterMirrorsResponse response = (DescribeClusterMirrorsResponse) call(
                 PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
                 new DescribeClusterMirrorsRequest(List.of()),
-                new DescribeClusterMirrorsResponse((short) 0, null, List.of(mirror)));
+                new DescribeClusterMirrorsResponse((short) 0, null, null, List.of(mirror), List.of(), List.of()));
 
         assertThat(response.mirrors().get(0).syncs())
                 .extracting(MirrorSync::name, MirrorSync::errorMessage)

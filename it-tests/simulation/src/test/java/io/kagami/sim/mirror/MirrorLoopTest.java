@@ -189,7 +189,8 @@ class MirrorLoopTest {
         simulate(world -> {
             world.source.create("t0", 1);
             world.source.mirrors = request -> source.equals("denied")
-                    ? new DescribeClusterMirrorsResponse(Errors.TOPIC_AUTHORIZATION_FAILED.code(), "no ACL", List.of())
+                    ? new DescribeClusterMirrorsResponse(
+                            Errors.TOPIC_AUTHORIZATION_FAILED.code(), "no ACL", null, List.of(), List.of(), List.of())
                     : new DescribeClusterMirrorsResponse(
                             (short) 0, null, "another-cluster", List.of(), List.of(), List.of());
             world.source.intercept = (request, response) -> {

@@ -41,7 +41,8 @@ class MirrorWorldTest {
             "long link", source -> source.longLink(100, 1, 0.5),
             "bit flips", source -> source.flips = 0.05,
             "Kagami",
-                    source -> source.mirrors = asked -> new DescribeClusterMirrorsResponse((short) 0, null, List.of()));
+                    source -> source.mirrors = asked ->
+                            new DescribeClusterMirrorsResponse((short) 0, null, null, List.of(), List.of(), List.of()));
 
     @ParameterizedTest
     @ValueSource(strings = {"old", "no topic ids", "quota", "long link", "bit flips", "Kagami"})

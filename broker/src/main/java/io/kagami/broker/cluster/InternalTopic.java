@@ -1,6 +1,5 @@
-package io.kagami.broker.mirror.shard;
+package io.kagami.broker.cluster;
 
-import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
 import java.util.Map;
@@ -23,7 +22,7 @@ public final class InternalTopic {
     private final Map<String, String> configs;
     private final AtomicReference<CompletableFuture<Void>> creating = new AtomicReference<>();
 
-    private InternalTopic(Cluster cluster, String name, int partitions, int replicas, Map<String, String> configs) {
+    public InternalTopic(Cluster cluster, String name, int partitions, int replicas, Map<String, String> configs) {
         this.cluster = cluster;
         this.name = name;
         this.partitions = partitions;
