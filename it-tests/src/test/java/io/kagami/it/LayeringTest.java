@@ -45,11 +45,13 @@ class LayeringTest {
     private static final List<String> ENGINE_LAYERS = Stream.of(
                     ".runtime",
                     ".coordinator",
+                    ".coordinator.operation",
                     ".sync",
                     ".leader",
                     ".align",
                     ".fetch",
                     ".source",
+                    ".peer",
                     ".status",
                     "",
                     ".credentials",
@@ -327,7 +329,7 @@ class LayeringTest {
         Set<String> partitionPorts = Set.of(ENGINE + ".ports.LocalPartitions", ENGINE + ".ports.MirrorJournal");
         noClasses()
                 .that()
-                .resideInAnyPackage(ENGINE + ".coordinator", ENGINE + ".sync")
+                .resideInAnyPackage(ENGINE + ".coordinator..", ENGINE + ".sync")
                 .should()
                 .dependOnClassesThat(resideInAnyPackage(ENGINE + ".leader", ENGINE + ".align", ENGINE + ".fetch")
                         .or(describe(

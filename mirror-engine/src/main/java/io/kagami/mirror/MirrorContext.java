@@ -4,13 +4,12 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.DestinationConfigs;
 import io.kagami.mirror.core.LeftOut;
 import io.kagami.mirror.core.StartOffsets;
+import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups;
-import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.LossLedger;
-import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
 import java.util.List;
@@ -20,43 +19,61 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/**
- * What the components of one mirror share.
- *
- * @param settings dynamic, so values read from them must not be cached
- */
-public record MirrorContext(
-        String name,
-        Settings settings,
-        MirrorExecutor executor,
-        LocalPartitions local,
-        LocalCluster cluster,
-        MirrorJournal journal,
-        LossLedger ledger,
-        LocalGroups groups,
-        SyncedOffsets synced,
-        MirrorMeters meters) {
-    public MirrorContext(
-            String name,
-            MirrorConfig config,
-            EngineOptions options,
-            MirrorExecutor executor,
-            LocalPartitions local,
-            LocalCluster cluster,
-            MirrorJournal journal,
-            LossLedger ledger,
-            LocalGroups groups,
-            SyncedOffsets synced,
-            MirrorMeters meters) {
-        this(name, new Settings(config, options), executor, local, cluster, journal, ledger, groups, synced, meters);
+/** What all components of one mirror share. It gives no access to logs or partition states; {@link LeaderContext} does. */
+public sealed class MirrorContext permits LeaderContext {
+    final BrokerPorts ports;
+    private final String name;
+    private final Settings settings;
+    private final MirrorExecutor executor;
+    private final MirrorMeters meters;
+
+    MirrorContext(String name, Settings settings, MirrorExecutor executor, BrokerPorts ports, MirrorMeters meters) {
+        this.name = name;
+        this.settings = settings;
+        this.executor = executor;
+        this.ports = ports;
+        this.meters = meters;
     }
 
     public MirrorContext with(MirrorExecutor other) {
-        return new MirrorContext(name, settings, other, local, cluster, journal, ledger, groups, synced, meters);
+        return new MirrorContext(name, settings, other, ports, meters);
+    }
+
+    public String name() {
+        return name;
+    }
+
+    /** Dynamic, so values read from them must not be cached. */
+    public Settings settings() {
+        return settings;
+    }
+
+    public MirrorExecutor executor() {
+        return executor;
+    }
+
+    public MirrorMeters meters() {
+        return meters;
+    }
+
+    public LocalCluster cluster() {
+        return ports.cluster();
+    }
+
+    public LossLedger ledger() {
+        return ports.ledger();
+    }
+
+    public LocalGroups groups() {
+        return ports.groups();
+    }
+
+    public SyncedOffsets synced() {
+        return ports.synced();
     }
 
     public Leadership leadership() {
-        return cluster.leadership();
+        return cluster().leadership();
     }
 
     public List<MirrorPartition> partitionsOf(LocalTopic topic) {
@@ -76,12 +93,12 @@ public record MirrorContext(
     /** The configs of a topic of this mirror that has these overrides. */
     public DestinationConfigs destinationConfigs(Map<String, String> overrides) {
         return new DestinationConfigs(
-                overrides, cluster::configDefault, config().propertiesExclude()::includes, cluster::configProblem);
+                overrides, cluster()::configDefault, config().propertiesExclude()::includes, cluster()::configProblem);
     }
 
     /** Whether the destination topic is compacted, by an override or by the broker's default. */
     public boolean compacted(String topic) {
-        return compacted(cluster.configs(topic));
+        return compacted(cluster().configs(topic));
     }
 
     /** Whether a topic with these overrides is compacted. */
@@ -92,7 +109,8 @@ public record MirrorContext(
 
     /** Whether the topic is active in this mirror, or would be started by {@code topics.include}. */
     public boolean covers(String topic) {
-        return cluster.topic(topic)
+        return cluster()
+                .topic(topic)
                 .map(local -> name.equals(local.mirror()) && local.desired() != Desired.STOPPED)
                 .orElseGet(() ->
                         config().discovery() != null && config().discovery().matches(topic));
@@ -100,12 +118,12 @@ public record MirrorContext(
 
     /** The offsets that the topic's start position has left out. */
     public LeftOut leftOut(MirrorPartition id) {
-        return StartOffsets.of(cluster.configs(id.topic())).leftOut(id.partition());
+        return StartOffsets.of(cluster().configs(id.topic())).leftOut(id.partition());
     }
 
     /** The topics of this mirror, including stopped ones. */
     public List<String> topicNames() {
-        return cluster.topicsOf(name).stream().map(LocalTopic::name).toList();
+        return cluster().topicsOf(name).stream().map(LocalTopic::name).toList();
     }
 
     /** See {@link MirrorExecutor#onComplete}. */

@@ -5,7 +5,7 @@ public final class Settings {
     private volatile MirrorConfig config;
     private volatile EngineOptions options;
 
-    Settings(MirrorConfig config, EngineOptions options) {
+    public Settings(MirrorConfig config, EngineOptions options) {
         this.config = config;
         this.options = options;
     }

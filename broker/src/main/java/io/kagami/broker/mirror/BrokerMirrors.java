@@ -26,11 +26,12 @@ import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.mirror.peer.CoordinatorCalls;
+import io.kagami.mirror.peer.LeaderCalls;
+import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.runtime.RunningMirrors;
-import io.kagami.mirror.status.CoordinatorCalls;
-import io.kagami.mirror.status.LeaderCalls;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
@@ -96,12 +97,8 @@ public final class BrokerMirrors implements AutoCloseable {
         this.changes = new MirrorChanges(cluster, node.clock(), later);
         this.local = new LocalBroker(cluster, partitions, salvage, changes);
         this.engine = new RunningMirrors(
-                local,
-                metadata,
-                states,
-                ledger,
-                new ClusterGroups(cluster, calls, groups, local),
-                states,
+                new BrokerPorts(
+                        local, metadata, states, ledger, new ClusterGroups(cluster, calls, groups, local), states),
                 calls::on,
                 options.engine().get(),
                 options.credentials(),
@@ -167,11 +164,11 @@ public final class BrokerMirrors implements AutoCloseable {
                     continue;
                 }
                 PartitionId id = new PartitionId(topic.id(), number);
-                int tenure = topic.partition(number).electedEpoch();
+                int electedEpoch = topic.partition(number).electedEpoch();
                 releases.add(states.read(id)
                         .thenCompose(rows ->
                                 rows.state() != null && rows.state().state().phase() == Phase.STOPPED
-                                        ? changes.release(id, tenure)
+                                        ? changes.release(id, electedEpoch)
                                         : CompletableFuture.completedFuture(null)));
             }
         }

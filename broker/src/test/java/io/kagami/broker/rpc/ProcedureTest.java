@@ -24,8 +24,8 @@ class ProcedureTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "io.kagami.mirror.status.LeaderCalls",
-                "io.kagami.mirror.status.CoordinatorCalls",
+                "io.kagami.mirror.peer.LeaderCalls",
+                "io.kagami.mirror.peer.CoordinatorCalls",
                 "io.kagami.broker.disk.DiskReports",
                 "io.kagami.broker.metrics.HighWatermarks",
                 "io.kagami.broker.mirror.ledger.LedgerCalls",

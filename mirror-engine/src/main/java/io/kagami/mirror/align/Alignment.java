@@ -1,6 +1,6 @@
 package io.kagami.mirror.align;
 
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.DivergenceFinder.Found;
 import io.kagami.mirror.core.ConfigRules;
@@ -45,7 +45,7 @@ public final class Alignment {
     private static final long RETRY_MAX_MS = 5000;
     private static final String LOCAL_LOG = "waiting for the destination log; if this persists, see the server log";
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final SourceCluster source;
     private final DivergenceFinder divergence;
     private final LogTruncator truncator;
@@ -69,7 +69,7 @@ public final class Alignment {
         }
     }
 
-    public Alignment(MirrorContext mirror, SourceCluster source, BatchProbe probe, RetentionCheck retention) {
+    public Alignment(LeaderContext mirror, SourceCluster source, BatchProbe probe, RetentionCheck retention) {
         this.mirror = mirror;
         this.source = source;
         this.divergence = new DivergenceFinder(mirror, source, probe);

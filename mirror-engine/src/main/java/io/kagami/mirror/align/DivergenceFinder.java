@@ -1,6 +1,6 @@
 package io.kagami.mirror.align;
 
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.CutSearch;
 import io.kagami.mirror.core.CutSearch.Step;
@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  * a record below it is equal. It changes nothing. Used on the mirror's loop only.
  */
 final class DivergenceFinder {
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final SourceCluster source;
     private final OffsetLookup lookups;
     private final BatchProbe probe;
@@ -57,7 +57,7 @@ final class DivergenceFinder {
             boolean epochsCompared,
             Consumer<Found> then) {}
 
-    DivergenceFinder(MirrorContext mirror, SourceCluster source, BatchProbe probe) {
+    DivergenceFinder(LeaderContext mirror, SourceCluster source, BatchProbe probe) {
         this.mirror = mirror;
         this.source = source;
         this.lookups = source.offsets();

@@ -1,6 +1,6 @@
 package io.kagami.mirror.align;
 
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.DivergenceFinder.Found;
 import io.kagami.mirror.core.KnownCommon;
@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 
 /** Compares the logs of an existing topic with the source's, once, without changing them. Used on the mirror's loop only. */
 final class ExistingLogCheck {
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final SourceCluster source;
     private final DivergenceFinder divergence;
     private final LocalTopic topic;
@@ -34,7 +34,7 @@ final class ExistingLogCheck {
     private int open;
 
     ExistingLogCheck(
-            MirrorContext mirror,
+            LeaderContext mirror,
             SourceCluster source,
             DivergenceFinder divergence,
             LocalTopic topic,
@@ -66,7 +66,7 @@ final class ExistingLogCheck {
 
     /** The position up to which the logs are known to be equal, from the stops and truncations that both clusters have recorded. */
     static Optional<LastPosition> bound(
-            MirrorContext mirror, SourceCluster source, MirrorPartition id, KnownCommon.Memory sourceMemory) {
+            LeaderContext mirror, SourceCluster source, MirrorPartition id, KnownCommon.Memory sourceMemory) {
         return KnownCommon.of(mirror.journal().memory(source.pinned(), id.topicId(), id.partition()), sourceMemory);
     }
 
@@ -111,7 +111,7 @@ final class ExistingLogCheck {
      * be read.
      */
     static void onlyMarks(
-            MirrorContext mirror,
+            LeaderContext mirror,
             MirrorPartition id,
             Position at,
             Found.Point point,

@@ -1,6 +1,6 @@
 package io.kagami.mirror.align;
 
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.LedgerEntry.Kind;
@@ -30,7 +30,7 @@ final class LogTruncator {
     private static final long REPLICA_WAIT_MS = 200;
     private static final long EPOCH_RETRY_MS = 200;
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     /** Runs that may still retract their ledger entry. The partition's next run waits, because it would share that entry. */
     private final Map<MirrorPartition, CompletableFuture<Void>> undecided = new HashMap<>();
 
@@ -57,7 +57,7 @@ final class LogTruncator {
             String why,
             boolean allReplicas) {}
 
-    LogTruncator(MirrorContext mirror) {
+    LogTruncator(LeaderContext mirror) {
         this.mirror = mirror;
     }
 
@@ -102,7 +102,7 @@ final class LogTruncator {
             return;
         }
         Position at = local.get();
-        int tenure = mirror.leadership().tenure(part.id());
+        int electedEpoch = mirror.leadership().electedEpoch(part.id());
         CompletionStage<LedgerEntry> before = rewind(part, plan)
                 .thenCompose(groups -> salvage(part, plan, at))
                 .thenCompose(salvaged -> mirror.ledger().add(entry(part, plan, at, salvaged)));
@@ -111,7 +111,7 @@ final class LogTruncator {
                 entry -> {
                     // After an election, another leader may have made the same truncation under this entry.
                     Runnable cancelled = () -> {
-                        if (tenure == mirror.leadership().tenure(part.id())) {
+                        if (electedEpoch == mirror.leadership().electedEpoch(part.id())) {
                             takeBack(plan, at, entry, onDecided);
                         } else {
                             onDecided.run();

@@ -1,7 +1,7 @@
 package io.kagami.mirror.fetch;
 
 import io.kagami.log.StorageFault;
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.BadBatch;
 import io.kagami.mirror.core.Failure;
@@ -9,7 +9,7 @@ import io.kagami.mirror.core.FetchSession.Slot;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Salvaged;
-import io.kagami.mirror.status.MirrorPeers;
+import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -31,7 +31,7 @@ final class BadBatches {
 
     private static final Logger LOG = LoggerFactory.getLogger(BadBatches.class);
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final FetcherPool fetchers;
 
     /** The corrupt batches of one partition. */
@@ -57,7 +57,7 @@ final class BadBatches {
     /** The offsets [from, to) are quarantined. They are fetched again in another leader epoch, because another leader may have an intact batch. */
     private record Skip(long from, long to, int leaderEpoch) {}
 
-    BadBatches(MirrorContext mirror, FetcherPool fetchers) {
+    BadBatches(LeaderContext mirror, FetcherPool fetchers) {
         this.mirror = mirror;
         this.fetchers = fetchers;
     }

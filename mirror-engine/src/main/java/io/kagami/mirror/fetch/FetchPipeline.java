@@ -1,6 +1,6 @@
 package io.kagami.mirror.fetch;
 
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.Phase;
@@ -21,7 +21,7 @@ import org.apache.kafka.common.Uuid;
 
 /** The entry point of this package: fetches the partitions that this broker leads for one mirror. Used on the mirror's loop only. */
 public final class FetchPipeline {
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final SourceCluster source;
     private final FlightBudget budget;
     private final FetchThrottle throttle;
@@ -36,7 +36,7 @@ public final class FetchPipeline {
 
     /** @param budget shared by all mirrors of this broker */
     public FetchPipeline(
-            MirrorContext mirror,
+            LeaderContext mirror,
             SourceCluster source,
             FlightBudget budget,
             BatchProbe probe,

@@ -3,7 +3,7 @@ package io.kagami.mirror.fetch;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.BatchRules;
 import io.kagami.mirror.core.Failure;
@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
 final class FetchResponseHandler implements SourceFetcher.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(FetchResponseHandler.class);
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final LogStartFollower starts;
     private final SourceCluster source;
     private final FetcherPool fetchers;
@@ -53,7 +53,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
     private final BlockedLogs blocked;
 
     FetchResponseHandler(
-            MirrorContext mirror,
+            LeaderContext mirror,
             SourceCluster source,
             FetcherPool fetchers,
             CompactionWatch compaction,

@@ -1,6 +1,6 @@
 package io.kagami.mirror.fetch;
 
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.FetchPlan;
 import io.kagami.mirror.core.FetchSession.Slot;
 import io.kagami.mirror.core.RetryPolicy;
@@ -31,7 +31,7 @@ final class FetcherPool {
 
     private record Key(int node, int index) {}
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final SourceCluster source;
     private final IntFunction<SourceFetcher> newFetcher;
     private final Predicate<PartitionFetch> held;
@@ -48,7 +48,7 @@ final class FetcherPool {
      * @param held partitions that must wait; whoever holds them attaches them later
      */
     FetcherPool(
-            MirrorContext mirror,
+            LeaderContext mirror,
             SourceCluster source,
             IntFunction<SourceFetcher> newFetcher,
             Predicate<PartitionFetch> held) {

@@ -1,6 +1,6 @@
 package io.kagami.mirror.fetch;
 
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.status.RetentionCheck;
@@ -19,12 +19,12 @@ final class LogStartFollower {
     /** After this many checks without a verdict, appends no longer wait for the log start to move. */
     private static final int FAILED_CHECKS_MAX = 3;
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final RetentionCheck guard;
     /** The partitions with a move under way, and how many of its checks have failed. */
     private final Map<PartitionFetch, Integer> moving = new HashMap<>();
 
-    LogStartFollower(MirrorContext mirror, RetentionCheck guard) {
+    LogStartFollower(LeaderContext mirror, RetentionCheck guard) {
         this.mirror = mirror;
         this.guard = guard;
     }

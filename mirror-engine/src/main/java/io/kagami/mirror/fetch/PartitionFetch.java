@@ -1,7 +1,7 @@
 package io.kagami.mirror.fetch;
 
 import io.kagami.log.core.BatchWalker.Walk;
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Moment;
 import io.kagami.mirror.core.HoleCheck;
 import io.kagami.mirror.core.LogDensity;
@@ -30,7 +30,7 @@ public final class PartitionFetch {
 
     private static final long BLOCKED_MS = 1_000;
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final SourceCluster source;
     private final MirrorPartition id;
     private final PartitionOwner owner;
@@ -53,7 +53,7 @@ public final class PartitionFetch {
     private LogDensity density = LogDensity.UNKNOWN;
 
     PartitionFetch(
-            MirrorContext mirror, SourceCluster source, MirrorPartition id, Uuid sourceTopicId, PartitionOwner owner) {
+            LeaderContext mirror, SourceCluster source, MirrorPartition id, Uuid sourceTopicId, PartitionOwner owner) {
         this.mirror = mirror;
         this.source = source;
         this.id = id;

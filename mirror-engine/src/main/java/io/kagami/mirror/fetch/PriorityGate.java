@@ -1,6 +1,6 @@
 package io.kagami.mirror.fetch;
 
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.TopicSelector;
@@ -19,7 +19,7 @@ final class PriorityGate {
     private static final long CHECK_MS = 500;
     private static final long BEGIN_MS = 10_000;
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final Supplier<Collection<PartitionFetch>> parts;
     private final FetcherPool fetchers;
     /** The source's end offsets at the previous check. */
@@ -32,7 +32,7 @@ final class PriorityGate {
     private boolean holding;
     private long beganMs;
 
-    PriorityGate(MirrorContext mirror, Supplier<Collection<PartitionFetch>> parts, FetcherPool fetchers) {
+    PriorityGate(LeaderContext mirror, Supplier<Collection<PartitionFetch>> parts, FetcherPool fetchers) {
         this.mirror = mirror;
         this.parts = parts;
         this.fetchers = fetchers;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.fetch;
 
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.LedgerEntry.Kind;
@@ -15,9 +15,9 @@ final class RecreatedTopics {
     private static final Logger LOG = LoggerFactory.getLogger(RecreatedTopics.class);
     private static final long RETRY_MS = 1000;
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
 
-    RecreatedTopics(MirrorContext mirror) {
+    RecreatedTopics(LeaderContext mirror) {
         this.mirror = mirror;
     }
 

@@ -1,6 +1,6 @@
 package io.kagami.mirror.fetch;
 
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.TailSearch.Verdict;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.BatchProbe;
@@ -15,7 +15,7 @@ import java.util.function.BiConsumer;
 final class TailComparison {
     private static final int IN_FLIGHT_MAX = 16;
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final BatchProbe probe;
     private final Deque<PartitionFetch> rest;
     private final BiConsumer<PartitionFetch, String> failed;
@@ -23,7 +23,7 @@ final class TailComparison {
     private int inFlight;
 
     private TailComparison(
-            MirrorContext mirror,
+            LeaderContext mirror,
             SourceCluster source,
             List<PartitionFetch> parts,
             BiConsumer<PartitionFetch, String> failed,
@@ -37,7 +37,7 @@ final class TailComparison {
 
     /** Reports each partition that differs or cannot be compared, then runs {@code done}. */
     static void run(
-            MirrorContext mirror,
+            LeaderContext mirror,
             SourceCluster source,
             List<PartitionFetch> parts,
             BiConsumer<PartitionFetch, String> failed,

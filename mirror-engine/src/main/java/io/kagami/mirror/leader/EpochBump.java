@@ -1,7 +1,7 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.log.StorageFault;
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Failure;
@@ -20,12 +20,12 @@ final class EpochBump {
     private static final long SOURCE_WAIT_MS = 1_000;
     private static final long RETRY_MS = 1_000;
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final SourceCluster source;
     private final PartitionLifecycle part;
     private boolean raising;
 
-    EpochBump(MirrorContext mirror, SourceCluster source, PartitionLifecycle part) {
+    EpochBump(LeaderContext mirror, SourceCluster source, PartitionLifecycle part) {
         this.mirror = mirror;
         this.source = source;
         this.part = part;

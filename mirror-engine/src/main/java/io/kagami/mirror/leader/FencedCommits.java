@@ -1,6 +1,6 @@
 package io.kagami.mirror.leader;
 
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.GroupRules;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;
@@ -21,10 +21,10 @@ final class FencedCommits {
     /** Bounds the search for the epoch of one offset. */
     private static final int EPOCH_STEPS_MAX = 1000;
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final PartitionRegistry partitions;
 
-    FencedCommits(MirrorContext mirror, PartitionRegistry partitions) {
+    FencedCommits(LeaderContext mirror, PartitionRegistry partitions) {
         this.mirror = mirror;
         this.partitions = partitions;
     }

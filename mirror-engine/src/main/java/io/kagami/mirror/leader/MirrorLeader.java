@@ -1,6 +1,6 @@
 package io.kagami.mirror.leader;
 
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.Windows;
@@ -13,6 +13,8 @@ import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.fetch.FetchPipeline;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.fetch.PartitionFetch;
+import io.kagami.mirror.peer.LeaderCalls;
+import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -21,8 +23,6 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.FencedOffset;
-import io.kagami.mirror.status.LeaderCalls;
-import io.kagami.mirror.status.LeaderEvents;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.StatusSnapshot;
@@ -48,12 +48,12 @@ public final class MirrorLeader implements LeaderCalls {
     private static final long LOAD_RETRY_MS = 500;
     private static final int REPORTS_IN_FLIGHT = 1000;
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final PartitionRegistry partitions = new PartitionRegistry();
     private final PartitionLifecycle.Shared shared;
     private final StopPositions positions;
     private final FencedCommits commits;
-    /** The partitions whose stored state is being read, with the tenure for which it is. */
+    /** The partitions whose stored state is being read, with their elected epochs. */
     private final Map<MirrorPartition, Integer> loading = new HashMap<>();
 
     private String loadFailure;
@@ -66,7 +66,7 @@ public final class MirrorLeader implements LeaderCalls {
     private boolean closed;
 
     public MirrorLeader(
-            MirrorContext mirror,
+            LeaderContext mirror,
             SourceCluster source,
             FlightBudget budget,
             RetentionCheck retention,
@@ -102,7 +102,7 @@ public final class MirrorLeader implements LeaderCalls {
         if (closed || !started) {
             return;
         }
-        Map<MirrorPartition, Integer> tenures = new HashMap<>();
+        Map<MirrorPartition, Integer> electedEpochs = new HashMap<>();
         Set<MirrorPartition> leaderless = new HashSet<>();
         int active = 0;
         int activeHere = 0;
@@ -113,12 +113,12 @@ public final class MirrorLeader implements LeaderCalls {
                 mirror.executor().post(this::recheckSource);
             }
             for (MirrorPartition id : mirror.partitionsOf(topic)) {
-                int tenure = mirror.leadership().tenure(id);
+                int electedEpoch = mirror.leadership().electedEpoch(id);
                 active += topic.desired() == Desired.MIRRORING ? 1 : 0;
-                if (tenure != Leadership.NONE) {
+                if (electedEpoch != Leadership.NONE) {
                     activeHere += topic.desired() == Desired.MIRRORING ? 1 : 0;
-                    tenures.put(id, tenure);
-                    lead(id, tenure, topic);
+                    electedEpochs.put(id, electedEpoch);
+                    lead(id, electedEpoch, topic);
                 } else if (topic.desired() != Desired.STOPPED
                         && mirror.leadership().leader(id) == Leadership.NONE) {
                     leaderless.add(id);
@@ -126,36 +126,37 @@ public final class MirrorLeader implements LeaderCalls {
             }
         }
         shared.lag().leaderless(leaderless);
-        loading.keySet().retainAll(tenures.keySet());
+        loading.keySet().retainAll(electedEpochs.keySet());
         partitions.all().stream()
-                .filter(part -> !tenures.containsKey(part.id()))
+                .filter(part -> !electedEpochs.containsKey(part.id()))
                 .toList()
                 .forEach(this::drop);
         shared.fetchers().throttleShare(activeHere == 0 ? 1 : (double) activeHere / active);
     }
 
-    private void lead(MirrorPartition id, int tenure, LocalTopic topic) {
-        partitions.find(id).filter(part -> part.tenure() != tenure).ifPresent(this::drop);
+    private void lead(MirrorPartition id, int electedEpoch, LocalTopic topic) {
+        partitions.find(id).filter(part -> part.electedEpoch() != electedEpoch).ifPresent(this::drop);
         if (partitions.find(id).isPresent()) {
             partitions.find(id).get().reconcile(topic);
-        } else if (mirror.leadership().settled(id) && !Integer.valueOf(tenure).equals(loading.put(id, tenure))) {
-            load(id, tenure);
+        } else if (mirror.leadership().settled(id)
+                && !Integer.valueOf(electedEpoch).equals(loading.put(id, electedEpoch))) {
+            load(id, electedEpoch);
         }
     }
 
-    private void load(MirrorPartition id, int tenure) {
-        if (!closed && loading.getOrDefault(id, Leadership.NONE) == tenure) {
-            mirror.whenDone(mirror.journal().load(id), loaded -> onLoaded(id, tenure), failure -> {
+    private void load(MirrorPartition id, int electedEpoch) {
+        if (!closed && loading.getOrDefault(id, Leadership.NONE) == electedEpoch) {
+            mirror.whenDone(mirror.journal().load(id), loaded -> onLoaded(id, electedEpoch), failure -> {
                 loadFailure = Texts.reason(failure);
-                mirror.executor().after(LOAD_RETRY_MS, () -> load(id, tenure));
+                mirror.executor().after(LOAD_RETRY_MS, () -> load(id, electedEpoch));
             });
         }
     }
 
-    private void onLoaded(MirrorPartition id, int tenure) {
+    private void onLoaded(MirrorPartition id, int electedEpoch) {
         LocalTopic topic = mirror.cluster().topic(id.topic()).orElse(null);
         if (closed
-                || !loading.remove(id, tenure)
+                || !loading.remove(id, electedEpoch)
                 || topic == null
                 || !topic.topicId().equals(id.topicId())) {
             return;
@@ -165,7 +166,7 @@ public final class MirrorLeader implements LeaderCalls {
                 mirror,
                 shared,
                 id,
-                tenure,
+                electedEpoch,
                 topic.sourceTopicId(),
                 mirror.journal().state(id).orElse(null));
         partitions.add(part);

@@ -1,7 +1,7 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.mirror.Failpoint;
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.Alignment;
@@ -19,12 +19,12 @@ import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.Stall;
 import io.kagami.mirror.fetch.FetchPipeline;
 import io.kagami.mirror.fetch.PartitionFetch;
+import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.FetchStatus;
-import io.kagami.mirror.status.LeaderEvents;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.protocol.status.Notice;
@@ -58,10 +58,10 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
             LongSupplier actions,
             Consumer<String> released) {}
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final Shared shared;
     private final MirrorPartition id;
-    private final int tenure;
+    private final int electedEpoch;
     private final StateWriter states;
     private final PartitionFetch fetch;
     private final PartitionAlignment alignment;
@@ -85,16 +85,16 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
 
     /** @param stored null for a new partition */
     PartitionLifecycle(
-            MirrorContext mirror,
+            LeaderContext mirror,
             Shared shared,
             MirrorPartition id,
-            int tenure,
+            int electedEpoch,
             Uuid sourceTopicId,
             PartitionState stored) {
         this.mirror = mirror;
         this.shared = shared;
         this.id = id;
-        this.tenure = tenure;
+        this.electedEpoch = electedEpoch;
         this.states = new StateWriter(mirror, id, stored, this);
         this.fetch = shared.fetchers().add(id, sourceTopicId, this);
         this.alignment = new PartitionAlignment(fetch, this);
@@ -106,8 +106,8 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
         return id;
     }
 
-    int tenure() {
-        return tenure;
+    int electedEpoch() {
+        return electedEpoch;
     }
 
     PartitionFetch fetch() {
@@ -254,7 +254,7 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
 
     private void cancelAction() {
         // Tenures tell the actions of different leaders apart.
-        action = ((long) tenure << Integer.SIZE) + shared.actions().getAsLong();
+        action = ((long) electedEpoch << Integer.SIZE) + shared.actions().getAsLong();
         writable = false;
         retry.cancel();
     }

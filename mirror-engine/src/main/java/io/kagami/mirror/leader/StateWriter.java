@@ -1,6 +1,6 @@
 package io.kagami.mirror.leader;
 
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Decision;
 import io.kagami.mirror.core.Effect;
@@ -44,7 +44,7 @@ final class StateWriter {
     /** A state that was decided, and why the journal did not accept it. */
     private record Unstored(PartitionState state, String reason) {}
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final MirrorPartition id;
     private final Listener listener;
     private final Deque<Function<PartitionState, Decision>> waiting = new ArrayDeque<>();
@@ -54,7 +54,7 @@ final class StateWriter {
     private boolean closed;
 
     /** @param stored null for a new partition */
-    StateWriter(MirrorContext mirror, MirrorPartition id, PartitionState stored, Listener listener) {
+    StateWriter(LeaderContext mirror, MirrorPartition id, PartitionState stored, Listener listener) {
         this.mirror = mirror;
         this.id = id;
         this.listener = listener;

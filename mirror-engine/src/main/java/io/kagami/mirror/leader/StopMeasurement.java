@@ -1,6 +1,6 @@
 package io.kagami.mirror.leader;
 
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.StopFigures;
 import io.kagami.mirror.fetch.PartitionFetch;
@@ -13,7 +13,7 @@ import java.util.Optional;
 
 /** Records how far one partition was behind when its stop began. Used on the mirror's loop only. */
 final class StopMeasurement {
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final SourceCluster source;
     private final PartitionFetch fetch;
     private StopReport.Before result = StopReport.Before.UNKNOWN;
@@ -21,7 +21,7 @@ final class StopMeasurement {
     /** The stop that was measured; 0 before the first. */
     private long stopId;
 
-    StopMeasurement(MirrorContext mirror, SourceCluster source, PartitionFetch fetch) {
+    StopMeasurement(LeaderContext mirror, SourceCluster source, PartitionFetch fetch) {
         this.source = source;
         this.mirror = mirror;
         this.fetch = fetch;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.leader;
 
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Lifecycle;
@@ -18,10 +18,10 @@ final class StopPositions {
     /** Replaces the cluster id for a log that is not known to come from the source. */
     private static final String NO_SOURCE = "";
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final SourceCluster source;
 
-    StopPositions(MirrorContext mirror, SourceCluster source) {
+    StopPositions(LeaderContext mirror, SourceCluster source) {
         this.mirror = mirror;
         this.source = source;
     }

@@ -1,15 +1,15 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.mirror.Failpoint;
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.StopSequence;
 import io.kagami.mirror.core.StopSequence.At;
+import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.status.LeaderEvents;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -26,7 +26,7 @@ import java.util.function.Supplier;
 final class StopRunner {
     private static final long LOCAL_WAIT_MS = 200;
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final StopPositions positions;
     private final LeaderEvents events;
     private final List<Passing> passing = new ArrayList<>();
@@ -36,7 +36,7 @@ final class StopRunner {
     /** A partition that waits until no producer id up to this one can be allocated. */
     private record Passing(long producerId, Runnable then, Consumer<Throwable> failed) {}
 
-    StopRunner(MirrorContext mirror, StopPositions positions, LeaderEvents events) {
+    StopRunner(LeaderContext mirror, StopPositions positions, LeaderEvents events) {
         this.mirror = mirror;
         this.positions = positions;
         this.events = events;

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletionStage;
 
 /** Which node does which part of a mirror's work, according to this node's metadata. Any thread, nothing blocks. */
 public interface Leadership {
-    /** Neither a node id nor a tenure. */
+    /** Neither a node id nor an elected epoch. */
     int NONE = -1;
 
     int self();
@@ -16,8 +16,8 @@ public interface Leadership {
 
     int leader(MirrorPartition partition);
 
-    /** Identifies this node's uninterrupted leadership of the partition, and grows with each election; {@link #NONE} if it does not lead. */
-    int tenure(MirrorPartition partition);
+    /** The leader epoch at which this node was elected, which a mirror's epoch bumps do not change; {@link #NONE} if it does not lead. */
+    int electedEpoch(MirrorPartition partition);
 
     /** False on a new leader until its log end is fixed for the followers. */
     boolean settled(MirrorPartition partition);
@@ -27,7 +27,7 @@ public interface Leadership {
 
     int coordinator(String mirror);
 
-    /** As {@link #tenure}, for the role of the mirror's coordinator. */
+    /** As {@link #electedEpoch}, for the role of the mirror's coordinator. */
     int coordinatorTerm(String mirror);
 
     /** What an operator can do for a mirror that has no coordinator; empty if nothing is known. */

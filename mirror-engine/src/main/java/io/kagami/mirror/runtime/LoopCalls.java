@@ -2,8 +2,8 @@ package io.kagami.mirror.runtime;
 
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.Stages;
+import io.kagami.mirror.peer.OpenRequests;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.status.OpenRequests;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;

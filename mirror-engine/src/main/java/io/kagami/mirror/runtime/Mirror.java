@@ -1,22 +1,22 @@
 package io.kagami.mirror.runtime;
 
 import io.kagami.mirror.EngineOptions;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.MirrorConfig;
-import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.leader.MirrorLeader;
 import io.kagami.mirror.leader.SourceRefresh;
+import io.kagami.mirror.peer.CoordinatorCalls;
+import io.kagami.mirror.peer.CoordinatorLink;
+import io.kagami.mirror.peer.LeaderCalls;
+import io.kagami.mirror.peer.LeaderEvents;
+import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
-import io.kagami.mirror.status.CoordinatorCalls;
-import io.kagami.mirror.status.CoordinatorLink;
-import io.kagami.mirror.status.LeaderCalls;
-import io.kagami.mirror.status.LeaderEvents;
-import io.kagami.mirror.status.MirrorPeers;
 import io.kagami.mirror.sync.ConfigSync;
 import io.kagami.mirror.sync.RetentionGuard;
 import io.kagami.protocol.MirrorError;
@@ -31,7 +31,7 @@ import org.apache.kafka.common.protocol.Errors;
 final class Mirror implements MirrorPeers {
     private static final long JOURNAL_RETRY_MS = 1000;
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final SourceCluster source;
     private final ConfigSync configs;
     private final MirrorLeader leader;
@@ -51,7 +51,7 @@ final class Mirror implements MirrorPeers {
      * @param pinned the source's cluster id, or null before the first contact
      * @param others this mirror on the other nodes
      */
-    Mirror(MirrorContext mirror, FlightBudget budget, ClusterClient client, String pinned, MirrorPeers others) {
+    Mirror(LeaderContext mirror, FlightBudget budget, ClusterClient client, String pinned, MirrorPeers others) {
         this.mirror = mirror;
         this.others = others;
         this.source = new SourceCluster(mirror, client, pinned, clusterId -> onWrongCluster());

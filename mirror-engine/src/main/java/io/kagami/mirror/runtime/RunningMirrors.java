@@ -1,12 +1,13 @@
 package io.kagami.mirror.runtime;
 
 import io.kagami.mirror.EngineOptions;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.MirrorConfig;
-import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorEngine;
 import io.kagami.mirror.MirrorLoop;
 import io.kagami.mirror.MirrorMeters;
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.Settings;
 import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.OperationRequest;
@@ -15,16 +16,11 @@ import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.fetch.FlightBudget;
-import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.peer.CoordinatorCalls;
+import io.kagami.mirror.peer.Coordinators;
+import io.kagami.mirror.peer.MirrorPeers;
+import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups;
-import io.kagami.mirror.ports.LocalPartitions;
-import io.kagami.mirror.ports.LossLedger;
-import io.kagami.mirror.ports.MirrorJournal;
-import io.kagami.mirror.ports.SyncedOffsets;
-import io.kagami.mirror.status.CoordinatorCalls;
-import io.kagami.mirror.status.Coordinators;
-import io.kagami.mirror.status.MirrorPeers;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -64,18 +60,12 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
     /** How long another node may take for a request. */
     private static final long FORWARD_TIMEOUT_MS = 120_000;
 
-    private final LocalPartitions local;
-    private final LocalCluster cluster;
-    private final MirrorJournal journal;
-    private final LossLedger ledger;
-    private final LocalGroups groups;
-    private final SyncedOffsets synced;
+    private final BrokerPorts ports;
     private final MirrorPeers peers;
     private volatile EngineOptions options;
     private final InstantSource clock;
     private final MeterRegistry registry;
     private final EventLoopGroup group;
-    private final Function<ClientOptions, ClusterClient> clients;
     private final FlightBudget budget;
     private final MirrorCredentials credentials;
     private final int frameBytesMax;
@@ -95,30 +85,19 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
     }
 
     public RunningMirrors(
-            LocalPartitions local,
-            LocalCluster cluster,
-            MirrorJournal journal,
-            LossLedger ledger,
-            LocalGroups groups,
-            SyncedOffsets synced,
+            BrokerPorts ports,
             MirrorPeers peers,
             EngineOptions options,
             MirrorCredentials credentials,
             InstantSource clock,
             MeterRegistry registry) {
-        this.local = local;
-        this.cluster = cluster;
-        this.journal = journal;
-        this.ledger = ledger;
-        this.groups = groups;
-        this.synced = synced;
+        this.ports = ports;
         this.peers = peers;
         this.options = options;
         this.clock = clock;
         this.credentials = credentials;
         this.registry = registry;
         this.group = Transports.newGroup(1, "mirror-io");
-        this.clients = clientOptions -> new NettyClusterClient(clientOptions, group);
         this.frameBytesMax = options.frameBytesMax();
         this.budget = new FlightBudget(options.inFlightBytesMax(), options.bytesPerSecond());
     }
@@ -219,42 +198,34 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
                             + "; correct it with kagami configs --alter --entity-type cluster-mirrors --entity-name "
                             + mirror + ", or delete the mirror");
         }
-        return clients.apply(new ClientOptions(
-                config.bootstrapServers(),
-                "kagami-mirror-" + mirror,
-                Duration.ofMillis(config.requestTimeoutMs()),
-                Duration.ofMillis(config.setupTimeoutMs()),
-                config.receiveBufferBytes(),
-                frameBytesMax,
-                Duration.ofMillis(config.idleMs()),
-                options.sourceHosts(),
-                security,
-                Duration.ofMillis(config.fetchTimeoutMs())));
+        return new NettyClusterClient(
+                new ClientOptions(
+                        config.bootstrapServers(),
+                        "kagami-mirror-" + mirror,
+                        Duration.ofMillis(config.requestTimeoutMs()),
+                        Duration.ofMillis(config.setupTimeoutMs()),
+                        config.receiveBufferBytes(),
+                        frameBytesMax,
+                        Duration.ofMillis(config.idleMs()),
+                        options.sourceHosts(),
+                        security,
+                        Duration.ofMillis(config.fetchTimeoutMs())),
+                group);
     }
 
     MirrorLoop loop(String name) {
         return new MirrorLoop(name, clock);
     }
 
-    MirrorContext context(String name, MirrorConfig config, MirrorLoop loop, MeterRegistry meters) {
-        return new MirrorContext(
-                name,
-                config,
-                options,
-                loop,
-                local,
-                cluster,
-                journal,
-                ledger,
-                groups,
-                synced,
-                new MirrorMeters(meters, name, loop));
+    LeaderContext context(String name, MirrorConfig config, MirrorLoop loop, MeterRegistry meters) {
+        return new LeaderContext(
+                name, new Settings(config, options), loop, ports, new MirrorMeters(meters, name, loop));
     }
 
     private void begin(MirrorSpec spec) {
         MirrorConfig config = parse(spec);
         MirrorLoop loop = loop(spec.name());
-        MirrorContext context = context(spec.name(), config, loop, registry);
+        LeaderContext context = context(spec.name(), config, loop, registry);
         Mirror mirror = new Mirror(context, budget, client(spec.name(), config), spec.sourceClusterId(), peers);
         mirrors.put(spec.name(), new Entry(spec, loop, mirror, new AtomicBoolean()));
         loop.post(mirror::begin);
@@ -361,7 +332,7 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
 
     @Override
     public CompletionStage<KnownCommon.Memory> memory(String clusterId, Uuid topicId, int partition) {
-        return journal.readMemory(clusterId, topicId, partition);
+        return ports.journal().readMemory(clusterId, topicId, partition);
     }
 
     @Override

@@ -4,7 +4,7 @@ import io.kagami.log.StartDigest;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
-import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.SameRecords;
 import io.kagami.mirror.core.TailSearch.Verdict;
@@ -27,7 +27,7 @@ public final class BatchProbe {
     /** The assumed size of a batch of which only a digest is left. */
     private static final int DELETED_BATCH_BYTES = 256 << 10;
 
-    private final MirrorContext mirror;
+    private final LeaderContext mirror;
     private final SourceCluster source;
     private final Deque<Runnable> waiting = new ArrayDeque<>();
     private int running;
@@ -70,7 +70,7 @@ public final class BatchProbe {
         }
     }
 
-    public BatchProbe(MirrorContext mirror, SourceCluster source) {
+    public BatchProbe(LeaderContext mirror, SourceCluster source) {
         this.mirror = mirror;
         this.source = source;
     }

@@ -1,6 +1,2 @@
-/**
- * The boundary between per-mirror work and partition leaders, which may run on different brokers.
- *
- * <p>{@code PartitionLeaders} carries requests to the leaders. {@code LeaderEvents} and {@code RetentionCheck} are the opposite direction.
- */
+/** The immutable records in which partition leaders report to a mirror's coordinator. */
 package io.kagami.mirror.status;

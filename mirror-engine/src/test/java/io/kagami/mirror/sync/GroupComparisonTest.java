@@ -4,10 +4,14 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.EngineOptions;
+import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.MirrorConfig;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.Settings;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups;
@@ -15,7 +19,6 @@ import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.SyncedOffsets;
-import io.kagami.mirror.status.PartitionLeaders;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
@@ -55,21 +58,21 @@ class GroupComparisonTest {
     }
 
     private ReceiptOffsets receiptOffsets() {
-        MirrorContext mirror = new MirrorContext(
+        MirrorContext mirror = new LeaderContext(
                 "m",
-                MirrorConfig.parse(Map.of("bootstrap.servers", "a:1")),
-                EngineOptions.DEFAULT,
+                new Settings(MirrorConfig.parse(Map.of("bootstrap.servers", "a:1")), EngineOptions.DEFAULT),
                 port(
                         MirrorExecutor.class,
                         Map.of("post", arguments -> tasks.add((Runnable) arguments[0]), "nowMs", arguments -> 0L)),
-                null,
-                port(
-                        LocalCluster.class,
-                        Map.of("configs", arguments -> Map.of(), "topic", arguments -> Optional.empty())),
-                null,
-                null,
-                port(LocalGroups.class, "standings", arguments -> completedFuture(standings.get())),
-                port(SyncedOffsets.class, "last", arguments -> OptionalLong.empty()),
+                new BrokerPorts(
+                        null,
+                        port(
+                                LocalCluster.class,
+                                Map.of("configs", arguments -> Map.of(), "topic", arguments -> Optional.empty())),
+                        null,
+                        null,
+                        port(LocalGroups.class, "standings", arguments -> completedFuture(standings.get())),
+                        port(SyncedOffsets.class, "last", arguments -> OptionalLong.empty())),
                 null);
         PartitionLeaders leaders = new PartitionLeaders(mirror, null);
         return new ReceiptOffsets(new GroupComparison(mirror, leaders, new SyncedGroups(mirror))::compare, tasks::add);

@@ -5,6 +5,8 @@ import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.mirror.LedgerJson;
 import io.kagami.broker.core.mirror.StoreRow;
+import io.kagami.broker.mirror.ledger.LedgerCalls.Line;
+import io.kagami.broker.mirror.ledger.LedgerCalls.Page;
 import io.kagami.broker.mirror.shard.GroupCommit;
 import io.kagami.broker.mirror.shard.LedShards;
 import io.kagami.broker.mirror.shard.LedShards.Shard;
@@ -59,7 +61,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
                 registry,
                 () -> cluster.image().brokers().singleNode()
                         || node.partitions().get(topic.name(), 0).isPresent());
-        this.shards = new LedShards<>(node, topic, tenure -> new Index(), loaded -> {});
+        this.shards = new LedShards<>(node, topic, electedEpoch -> new Index(), loaded -> {});
     }
 
     /**

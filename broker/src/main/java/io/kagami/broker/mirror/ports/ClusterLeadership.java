@@ -41,7 +41,7 @@ public record ClusterLeadership(Cluster cluster, CurrentImage currentImage) impl
         return partition.ledBy(self()) ? self() : partition.leader();
     }
 
-    private int tenureOf(PartitionImage partition) {
+    private int electedEpochOf(PartitionImage partition) {
         return partition.ledBy(self()) ? partition.electedEpoch() : NONE;
     }
 
@@ -51,8 +51,8 @@ public record ClusterLeadership(Cluster cluster, CurrentImage currentImage) impl
     }
 
     @Override
-    public int tenure(MirrorPartition partition) {
-        return image(partition).map(this::tenureOf).orElse(NONE);
+    public int electedEpoch(MirrorPartition partition) {
+        return image(partition).map(this::electedEpochOf).orElse(NONE);
     }
 
     @Override
@@ -74,7 +74,10 @@ public record ClusterLeadership(Cluster cluster, CurrentImage currentImage) impl
 
     @Override
     public int coordinatorTerm(String mirror) {
-        return cluster.image().coordinatorShard(mirror).map(this::tenureOf).orElse(NONE);
+        return cluster.image()
+                .coordinatorShard(mirror)
+                .map(this::electedEpochOf)
+                .orElse(NONE);
     }
 
     @Override

@@ -27,7 +27,7 @@ public final class MirrorChanges implements AutoCloseable {
     private final ChangeBatcher<Release> releases;
     private volatile boolean closed;
 
-    private record Run(PartitionId id, int tenure, Truncation truncation, CompletableFuture<Void> done) {}
+    private record Run(PartitionId id, int electedEpoch, Truncation truncation, CompletableFuture<Void> done) {}
 
     /** @param later runs a task after a pause */
     public MirrorChanges(Cluster cluster, InstantSource clock, Executor later) {
@@ -40,11 +40,11 @@ public final class MirrorChanges implements AutoCloseable {
     }
 
     /**
-     * Completes when the truncation is recorded for all replicas and applied here. It fails only when the tenure ends: a proposal with an unknown
+     * Completes when the truncation is recorded for all replicas and applied here. It fails only when the leadership ends: a proposal with an unknown
      * outcome could otherwise take effect after the next append.
      */
-    CompletionStage<Void> truncate(PartitionId id, int tenure, Truncation truncation) {
-        Run run = new Run(id, tenure, truncation, new CompletableFuture<>());
+    CompletionStage<Void> truncate(PartitionId id, int electedEpoch, Truncation truncation) {
+        Run run = new Run(id, electedEpoch, truncation, new CompletableFuture<>());
         advance(run, false);
         return run.done();
     }
@@ -54,7 +54,7 @@ public final class MirrorChanges implements AutoCloseable {
         PartitionImage partition = image.partition(run.id()).orElse(null);
         if (closed
                 || partition == null
-                || partition.electedEpoch() != run.tenure()
+                || partition.electedEpoch() != run.electedEpoch()
                 || !partition.mirroring().readOnly()) {
             run.done().completeExceptionally(notLeader());
         } else if (!partition.mirroring().settled(cluster.nodeId())) {
@@ -82,12 +82,12 @@ public final class MirrorChanges implements AutoCloseable {
     }
 
     /** Makes the partition writable, unless it is already or its topic is mirrored again. */
-    public CompletionStage<Void> release(PartitionId id, int tenure) {
+    public CompletionStage<Void> release(PartitionId id, int electedEpoch) {
         TopicImage topic = cluster.image().topic(id.topicId()).orElse(null);
         if (!awaitsRelease(topic, id)) {
             return CompletableFuture.completedFuture(null);
         }
-        return releases.submit(new Release(id, tenure, topic.desiredIndex(), clock.millis()))
+        return releases.submit(new Release(id, electedEpoch, topic.desiredIndex(), clock.millis()))
                 .thenAccept(after -> {
                     if (awaitsRelease(after.topic(id.topicId()).orElse(null), id)) {
                         throw notLeader();

@@ -17,9 +17,9 @@ import java.util.concurrent.CompletionStage;
  * nothing.
  */
 public interface StateCalls {
-    /** @param tenure the elected epoch in which the node leads the partition; {@link #ANY_TENURE} leaves only the stored leader epoch as a fence */
-    record Writer(PartitionId partition, int node, int tenure) {
-        static final int ANY_TENURE = -1;
+    /** @param electedEpoch the leader epoch at which the node was elected; {@link #ANY_EPOCH} leaves only the stored leader epoch as a fence */
+    record Writer(PartitionId partition, int node, int electedEpoch) {
+        static final int ANY_EPOCH = -1;
     }
 
     /**

@@ -16,6 +16,8 @@ import io.kagami.broker.mirror.shard.GroupCommit;
 import io.kagami.broker.mirror.shard.LedShards;
 import io.kagami.broker.mirror.shard.LedShards.Shard;
 import io.kagami.broker.mirror.shard.ShardContext;
+import io.kagami.broker.mirror.state.StateCalls.Rows;
+import io.kagami.log.disk.SpaceFloor.Writer;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
@@ -56,8 +58,8 @@ final class StateShards implements StateCalls, AutoCloseable {
         private volatile long version;
         private StateTable reading = shown;
 
-        Held(int tenure) {
-            version = (long) tenure << Integer.SIZE;
+        Held(int electedEpoch) {
+            version = (long) electedEpoch << Integer.SIZE;
         }
 
         private static StateTable emptyTable() {
@@ -211,8 +213,8 @@ final class StateShards implements StateCalls, AutoCloseable {
         PartitionImage partition = image.partition(writer.partition())
                 .orElseThrow(
                         () -> new Refused(Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "The partition no longer exists."));
-        if (writer.tenure() != Writer.ANY_TENURE
-                && (!partition.ledBy(writer.node()) || partition.electedEpoch() != writer.tenure())) {
+        if (writer.electedEpoch() != Writer.ANY_EPOCH
+                && (!partition.ledBy(writer.node()) || partition.electedEpoch() != writer.electedEpoch())) {
             throw new Refused(
                     Errors.FENCED_LEADER_EPOCH.code(), "node " + writer.node() + " no longer leads the partition");
         }

@@ -23,6 +23,7 @@ import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorJournal;
+import io.kagami.mirror.ports.MirrorJournal.Fenced;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.protocol.MirrorError;
@@ -46,8 +47,8 @@ import org.apache.kafka.common.protocol.Errors;
  * partitions that this broker leads and the mirrors that it coordinates, which nobody else writes. Thread-safe; nothing blocks.
  */
 public final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
-    /** The copy of one partition's records, and the tenure in which they were read. */
-    private record Claim(int tenure, Rows rows) {}
+    /** The copy of one partition's records, and the elected epoch in which they were read. */
+    private record Claim(int electedEpoch, Rows rows) {}
 
     private final Cluster cluster;
     private final InternalTopic topic;
@@ -92,13 +93,14 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
         }
     }
 
-    /** Also drops the claim of an earlier tenure, because one change can hide a loss of the leadership. */
+    /** Also drops the claim of an earlier election, because one change can hide a loss of the leadership. */
     private void dropUnlessLed(PartitionId id) {
         claims.computeIfPresent(
                 id,
                 (key, claim) -> cluster.image()
                                 .partition(id)
-                                .filter(led -> led.ledBy(cluster.nodeId()) && led.electedEpoch() == claim.tenure())
+                                .filter(led ->
+                                        led.ledBy(cluster.nodeId()) && led.electedEpoch() == claim.electedEpoch())
                                 .isPresent()
                         ? claim
                         : null);
@@ -139,7 +141,8 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
             claims.merge(
                     id,
                     new Claim(led.electedEpoch(), rows),
-                    (known, fresh) -> new Claim(Math.max(known.tenure(), fresh.tenure()), newer(known.rows(), rows)));
+                    (known, fresh) ->
+                            new Claim(Math.max(known.electedEpoch(), fresh.electedEpoch()), newer(known.rows(), rows)));
             // The leadership may have ended during the read.
             dropUnlessLed(id);
         });
@@ -207,7 +210,8 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
                 .thenCompose(exists -> router.call(local.shardOf(id), change))
                 .thenApply(result -> {
                     claims.computeIfPresent(
-                            id, (key, claim) -> new Claim(claim.tenure(), newer(claim.rows(), rowsOf.apply(result))));
+                            id,
+                            (key, claim) -> new Claim(claim.electedEpoch(), newer(claim.rows(), rowsOf.apply(result))));
                     return result;
                 });
     }
@@ -223,7 +227,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
         Claim claim = claims.get(id);
         return claim == null
                 ? refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "this node no longer leads the partition")
-                : work.apply(new Writer(id, cluster.nodeId(), claim.tenure()));
+                : work.apply(new Writer(id, cluster.nodeId(), claim.electedEpoch()));
     }
 
     @Override
@@ -240,7 +244,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     public CompletionStage<PartitionState> propose(
             MirrorPartition partition, PartitionState next, int expectedStateEpoch, int leaderEpoch) {
         return propose(
-                new Writer(idOf(partition), cluster.nodeId(), Writer.ANY_TENURE),
+                new Writer(idOf(partition), cluster.nodeId(), Writer.ANY_EPOCH),
                 partition,
                 next,
                 expectedStateEpoch,

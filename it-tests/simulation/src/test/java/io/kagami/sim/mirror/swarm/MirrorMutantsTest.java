@@ -217,14 +217,14 @@ class MirrorMutantsTest {
                     Invariant.HONEST_LAG,
                     Scenario.SILENT_LEADER::run,
                     edit(
-                            "mirror/status/PartitionLeaders",
+                            "mirror/peer/PartitionLeaders",
                             "for (MirrorPartition id : response.partitions()) {",
                             "for (MirrorPartition id : reported.keySet()) {")),
             mutant(
-                    "a lifecycle survives a new tenure",
+                    "a lifecycle survives a new election",
                     Invariant.PROGRESS,
                     Scenario.UNNOTICED_LOSS_OF_LEADERSHIP::run,
-                    never("mirror/leader/MirrorLeader", "part.tenure() != tenure")),
+                    never("mirror/leader/MirrorLeader", "part.electedEpoch() != electedEpoch")),
             mutant(
                     "a cancelled truncation retracts the ledger entry of its successor",
                     Invariant.NO_UNASKED_TRUNCATION,

@@ -1,8 +1,9 @@
-package io.kagami.mirror.status;
+package io.kagami.mirror.peer;
 
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;

@@ -1,4 +1,4 @@
-package io.kagami.mirror.status;
+package io.kagami.mirror.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.kagami.mirror.status;
+package io.kagami.mirror.peer;
 
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import java.util.ArrayList;

@@ -1,10 +1,14 @@
-package io.kagami.mirror.status;
+package io.kagami.mirror.peer;
 
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.status.FencedOffset;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.status.StopReport;
+import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.protocol.status.Notice;
 import java.util.List;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package io.kagami.mirror.status;
+package io.kagami.mirror.peer;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Moment;
@@ -10,6 +10,11 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.status.FencedOffset;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.status.StopReport;
+import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,4 +1,4 @@
-package io.kagami.mirror.status;
+package io.kagami.mirror.peer;
 
 import io.kagami.mirror.Stages;
 import io.kagami.mirror.core.OperationRequest;

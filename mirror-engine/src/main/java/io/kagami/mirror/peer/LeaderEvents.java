@@ -1,7 +1,8 @@
-package io.kagami.mirror.status;
+package io.kagami.mirror.peer;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.status.PartitionStatus;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -1,0 +1,21 @@
+package io.kagami.mirror;
+
+import io.kagami.mirror.ports.BrokerPorts;
+import io.kagami.mirror.ports.LocalPartitions;
+import io.kagami.mirror.ports.MirrorJournal;
+
+/** Adds the logs and the partition states, which only the code of partition leaders may use. */
+public final class LeaderContext extends MirrorContext {
+    public LeaderContext(
+            String name, Settings settings, MirrorExecutor executor, BrokerPorts ports, MirrorMeters meters) {
+        super(name, settings, executor, ports, meters);
+    }
+
+    public LocalPartitions local() {
+        return ports.local();
+    }
+
+    public MirrorJournal journal() {
+        return ports.journal();
+    }
+}
