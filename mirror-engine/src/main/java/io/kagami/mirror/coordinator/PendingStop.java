@@ -58,12 +58,9 @@ final class PendingStop {
         TopicSelection selection = selection();
         selection.refused().forEach(this::add);
         for (LocalTopic topic : selection.topics()) {
-            if (operation.isResumed() && topic.desired() != Desired.STOPPED) {
-                // An earlier coordinator may have stopped the topic, and an operator started it again.
-                (operation.precedes(topic)
-                                ? Optional.of(TopicResults.superseded(topic.name()))
-                                : operation.expiry(topic.name()))
-                        .ifPresent(this::add);
+            // An earlier coordinator may have stopped the topic, and an operator started it again.
+            if (operation.isResumed() && topic.desired() != Desired.STOPPED && operation.precedes(topic)) {
+                add(TopicResults.superseded(topic.name()));
             }
         }
     }
@@ -100,7 +97,7 @@ final class PendingStop {
                     ? drainRefusal(topic, statuses)
                     : request.permits().contains(Permit.FORCE) ? null : forceReason(topic, statuses);
             if (refusal == null) {
-                topics.add(topic);
+                operation.expiry(topic.name()).ifPresentOrElse(this::add, () -> topics.add(topic));
             } else {
                 add(TopicResults.invalidState(topic.name(), refusal));
             }

@@ -2,10 +2,12 @@ package io.kagami.mirror.peer;
 
 import io.kagami.mirror.Stages;
 import io.kagami.mirror.core.OperationRequest;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.apache.kafka.common.protocol.Errors;
 
 /** Reaches the coordinator of any mirror from any node. Thread-safe. */
 public interface Coordinators {
@@ -19,7 +21,12 @@ public interface Coordinators {
 
     private void follow(String mirror, OperationRequest request, CompletableFuture<MirrorResponse> result) {
         atCoordinator(mirror, coordinator -> coordinator.submit(request)).whenComplete((status, failure) -> {
-            if (failure != null) {
+            if (failure instanceof Refused refused
+                    && refused.errorCode() == Errors.COORDINATOR_NOT_AVAILABLE.code()
+                    && !request.isDryRun()) {
+                String hint = " (if operation " + request.id() + " has begun, the next coordinator resumes it)";
+                result.completeExceptionally(new Refused(refused.errorCode(), refused.getMessage() + hint));
+            } else if (failure != null) {
                 result.completeExceptionally(failure);
             } else if (status.result() != null) {
                 result.complete(status.result());

@@ -63,7 +63,13 @@ class GroupComparisonTest {
                 new Settings(MirrorConfig.parse(Map.of("bootstrap.servers", "a:1")), EngineOptions.DEFAULT),
                 port(
                         MirrorExecutor.class,
-                        Map.of("post", arguments -> tasks.add((Runnable) arguments[0]), "nowMs", arguments -> 0L)),
+                        Map.of(
+                                "post",
+                                arguments -> tasks.add((Runnable) arguments[0]),
+                                "nowMs",
+                                arguments -> 0L,
+                                "elapsedMs",
+                                arguments -> 0L)),
                 new BrokerPorts(
                         null,
                         port(

@@ -211,6 +211,7 @@ public final class Operations {
 
     /** Ends the commands, and stores nothing because the term's tasks no longer run. The source's callbacks outlive the term. */
     public void close() {
-        entries.values().forEach(entry -> entry.operation().finish());
+        Refused moved = new Refused(Errors.NOT_COORDINATOR.code(), "the coordinator has moved");
+        entries.values().forEach(entry -> entry.operation().fail(moved));
     }
 }

@@ -12,6 +12,7 @@ import io.kagami.sim.fault.Fault;
 import io.kagami.sim.fault.Faults;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.mirror.MirrorWorld;
+import io.kagami.sim.mirror.OperationAudit;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
@@ -239,6 +240,11 @@ final class MirrorSwarm {
     private void catchUp() {
         source.heal();
         awaitRecovery();
+        OperationAudit operations = world.auditor.operations();
+        world.world.await(
+                CATCH_UP_MS,
+                () -> operations.running().isEmpty(),
+                () -> "Operations do not end: " + operations.running());
         if (mix.haltsAtGaps) {
             commands.attempt(() -> world.operator.alter("retention.gap.policy", null));
         }
