@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -36,6 +37,11 @@ final class KagamiNodes implements AutoCloseable {
      * @param settings added to the configuration of each node
      */
     static KagamiNodes start(Path home, Path dir, int count, Map<String, String> settings) {
+        return start(home, dir, count, settings, KagamiChild::portWasTaken);
+    }
+
+    static KagamiNodes start(
+            Path home, Path dir, int count, Map<String, String> settings, Predicate<KagamiChild> portTaken) {
         Map<String, String> shared = new HashMap<>(settings);
         if (count > 1) {
             shared.put("mirror.secrets.key.file", createKeyFile(dir).toString());
@@ -50,7 +56,7 @@ final class KagamiNodes implements AutoCloseable {
                 return nodes;
             } catch (DemoFailed e) {
                 nodes.close();
-                if (attempt == START_ATTEMPTS || nodes.running.stream().noneMatch(KagamiChild::portWasTaken)) {
+                if (attempt == START_ATTEMPTS || nodes.running.stream().noneMatch(portTaken)) {
                     throw e;
                 }
             }

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,12 +28,14 @@ class KagamiNodesTest {
 
     @Test
     void takenPortsAreTriedAgainWithOthersAndOnlySoOften() throws Exception {
-        Path home = home("echo 'bind: Address already in use'; cat \"$3\" >>" + dir.resolve("tries") + "; exit 1");
-        assertThatThrownBy(() -> KagamiNodes.start(home, dir.resolve("data"), 1, Map.of()))
+        Path home = home("grep ^listeners= \"$3\" >>" + dir.resolve("tries") + "; exit 1");
+        assertThatThrownBy(() -> KagamiNodes.start(home, dir.resolve("data"), 1, Map.of(), node -> true))
                 .isInstanceOf(DemoFailed.class);
-        assertThat(Files.readString(dir.resolve("tries")).lines().filter(line -> line.startsWith("listeners=")))
-                .hasSize(5)
-                .doesNotHaveDuplicates();
+        List<String> tries = Files.readAllLines(dir.resolve("tries"));
+        assertThat(tries).hasSize(5);
+        assertThat(Set.copyOf(tries))
+                .as("random ports, which can repeat by chance")
+                .hasSizeGreaterThan(2);
     }
 
     @Test

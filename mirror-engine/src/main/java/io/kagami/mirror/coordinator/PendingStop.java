@@ -8,12 +8,14 @@ import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorOperation;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -57,6 +59,12 @@ final class PendingStop {
     void begin() {
         TopicSelection selection = selection();
         selection.refused().forEach(this::add);
+        for (StoredOperation other : mirror.cluster().operations(mirror.name())) {
+            if (request.hasPatterns() && !other.hasEnded() && other.status().kind() == MirrorOperation.Kind.START) {
+                warn("start " + other.status().id()
+                        + " was still running and may add topics; repeat this command after it");
+            }
+        }
         for (LocalTopic topic : selection.topics()) {
             // An earlier coordinator may have stopped the topic, and an operator started it again.
             if (operation.isResumed() && topic.desired() != Desired.STOPPED && operation.precedes(topic)) {

@@ -15,28 +15,37 @@ import java.util.stream.Collectors;
  * @param index of the metadata record that wrote it
  */
 public record StoredOperation(MirrorOperation status, OperationRequest request, long index) {
-    /** Of the names and messages in a stored result. */
-    private static final int RESULT_CHARACTERS_MAX = 64 * 1024;
+    private static final int MESSAGE_CHARACTERS_MAX = 64 * 1024;
+    /** With 16 for each topic besides its name. */
+    private static final int NAME_CHARACTERS_MAX = 1024 * 1024;
 
     private static final int WARNINGS_MAX = 20;
 
-    /** A large result keeps its failures first, so that it still tells whether the operation has succeeded. */
+    /** A large result loses messages, and a huge one topics. Failures are kept first, so that it still tells whether the operation has succeeded. */
     public static StoredOperation ended(MirrorOperation status) {
         MirrorResponse result = status.result();
         List<TopicResult> topics = new ArrayList<>(result.topics());
         topics.sort(Comparator.comparing(topic -> topic.errorCode() == 0));
-        int kept = 0;
-        for (long characters = 0; kept < topics.size() && characters < RESULT_CHARACTERS_MAX; kept++) {
-            characters += topics.get(kept).toString().length();
+        List<TopicResult> kept = new ArrayList<>();
+        long names = 0;
+        long messages = 0;
+        for (TopicResult topic : topics) {
+            if (names < NAME_CHARACTERS_MAX) {
+                kept.add(
+                        messages < MESSAGE_CHARACTERS_MAX
+                                ? topic
+                                : new TopicResult(topic.topic(), topic.errorCode(), null));
+            }
+            names += topic.topic().length() + 16;
+            messages += topic.errorMessage() == null ? 0 : topic.errorMessage().length();
         }
         List<String> warnings =
                 result.warnings().stream().limit(WARNINGS_MAX).collect(Collectors.toCollection(ArrayList::new));
-        if (kept < topics.size() || warnings.size() < result.warnings().size()) {
-            warnings.add("the stored result is incomplete: it has " + kept + " of " + topics.size() + " topics and "
-                    + warnings.size() + " of " + result.warnings().size() + " warnings");
+        if (!kept.equals(topics) || !warnings.equals(result.warnings())) {
+            warnings.add("the stored result omits some messages"
+                    + (kept.size() < topics.size() ? " and " + (topics.size() - kept.size()) + " further topics" : ""));
         }
-        MirrorResponse abridged = new MirrorResponse(
-                result.errorCode(), result.errorMessage(), List.copyOf(topics.subList(0, kept)), warnings);
+        MirrorResponse abridged = new MirrorResponse(result.errorCode(), result.errorMessage(), kept, warnings);
         return new StoredOperation(status.withResult(abridged), null, 0);
     }
 

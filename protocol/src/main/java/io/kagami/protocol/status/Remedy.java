@@ -38,7 +38,7 @@ public enum Remedy {
             "To delete them and continue at the source's log start offset, run kagami mirrors --recover --mirror {mirror} --topics {topic} --truncate-local"),
     UNSUPPORTED_SOURCE("A source that changes batch boundaries between fetches cannot be mirrored"),
     REPLACE_MIRROR("Delete the mirror and create it with the address of the source"),
-    DESCRIBE_FAILED("See --describe --failed"),
+    DESCRIBE_FAILED("See --describe --failed, or --json during a retry"),
     CHECK_DISK("Check whether its disk is full or hangs"),
     CHECK_ISR("Check the ISR and min.insync.replicas"),
     CHECK_READINESS("/health/ready names the nodes or disks that it waits for"),

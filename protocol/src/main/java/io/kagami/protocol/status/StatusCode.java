@@ -98,7 +98,7 @@ public enum StatusCode {
     UNCLASSIFIED("{text}"),
 
     // Stalls
-    STALL_FAILED(stall("the partition has failed"), Remedy.DESCRIBE_FAILED),
+    STALL_FAILED(stall("the partition has failed or is being retried"), Remedy.DESCRIBE_FAILED),
     STALL_LOG_OFFLINE(stall("the destination log is offline"), Remedy.CHECK_LOG),
     STALL_LOG_BLOCKED(stall("writes to the destination log directory do not complete"), Remedy.CHECK_DISK),
     STALL_SOURCE_UNREACHABLE(stall("the source leader does not respond")),

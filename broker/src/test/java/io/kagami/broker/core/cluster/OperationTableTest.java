@@ -118,12 +118,15 @@ class OperationTableTest {
     }
 
     @Test
-    void aLargeResultKeepsItsFailure() {
-        List<TopicResult> topics = IntStream.range(0, 10_000)
-                .mapToObj(i -> new TopicResult("t" + i, (short) (i / 9_999), null))
+    void aLargeResultKeepsAllTopicsAndAHugeOneItsFailure() {
+        List<TopicResult> topics = IntStream.range(0, 100_000)
+                .mapToObj(i -> new TopicResult("t" + i, (short) (i / 99_999), "its lag was 0"))
                 .toList();
-        MirrorResponse stored = ended("a", topics).status().result();
-        assertThat(stored.topics()).hasSizeLessThan(2_000).startsWith(topics.get(9_999));
-        assertThat(stored.warnings()).hasSize(2);
+        MirrorResponse large = ended("a", topics.subList(0, 10_000)).status().result();
+        assertThat(large.topics()).hasSize(10_000).endsWith(new TopicResult("t9999", (short) 0, null));
+        assertThat(large.warnings()).hasSize(2);
+        assertThat(ended("a", topics).status().result().topics())
+                .hasSizeLessThan(50_000)
+                .startsWith(topics.get(99_999));
     }
 }

@@ -130,7 +130,9 @@ class OperationTest {
                     .map(broker -> world.world.isolate(broker.machine()))
                     .toList();
             begin(world, PrivateApi.START_MIRROR_TOPICS, request("a", "t0,new", "truncate-local"));
-            ok(world.operator.stop("t0", Permit.FORCE));
+            assertThat(ok(world.operator.stop("t[0]", Permit.FORCE)).warnings())
+                    .as("of the running start")
+                    .hasSize(1);
             world.kill(coordinator(world), true);
             reconnects.forEach(Runnable::run);
             world.restartAll();
