@@ -1,6 +1,7 @@
 package io.kagami.cli;
 
 import io.kagami.cli.view.Json;
+import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;
@@ -19,8 +20,7 @@ import java.util.Map;
  *
  * @param wholeMirror the command is about the mirror itself, not about topics
  */
-record MirrorResult(
-        Screen screen, String mirror, boolean json, boolean wholeMirror, boolean dryRun, String operationId) {
+record MirrorResult(Screen screen, String mirror, boolean json, boolean wholeMirror, boolean dryRun) {
     /** Returns the exit code. */
     int print(MirrorResponse answer, String did) {
         answer.warnings().forEach(warning -> screen.err().println("Warning: " + Printable.text(warning)));
@@ -81,6 +81,9 @@ record MirrorResult(
             if (topic.errorCode() == 0 && topic.errorMessage() != null) {
                 map.put("note", topic.errorMessage());
             }
+            if (!topic.causes().isEmpty()) {
+                map.put("causes", NoticeJson.of(topic.causes()));
+            }
             results.add(map);
         }
         Map<String, Object> map = new LinkedHashMap<>();
@@ -88,8 +91,8 @@ record MirrorResult(
         map.put("ok", ok);
         if (dryRun) {
             map.put("dryRun", true);
-        } else if (operationId != null) {
-            map.put("operationId", operationId);
+        } else if (answer.operationId() != null) {
+            map.put("operationId", answer.operationId());
         }
         map.put("error", answer.errorCode() == 0 ? null : Wire.errorName(answer.errorCode()));
         map.put("errorMessage", answer.errorMessage());

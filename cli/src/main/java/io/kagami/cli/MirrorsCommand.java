@@ -247,9 +247,6 @@ final class MirrorsCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    /** Of a start or stop; null for other actions. */
-    private String operationId;
-
     private final Screen screen;
     private final Clusters clusters;
 
@@ -281,13 +278,13 @@ final class MirrorsCommand implements Callable<Integer> {
         Predicate<String> shown =
                 action.describe || action.receipt || watchSeconds != null ? topicFilter() : topic -> true;
         try (Wire wire = connection.connect(clusters, patience())) {
-            operationId = action.start || action.stop ? MirrorOperation.newId() : action.await;
+            String id = action.start || action.stop ? MirrorOperation.newId() : null;
             MirrorTopicsRequest request = new MirrorTopicsRequest(
                     mirror,
                     topics,
                     exclude,
                     options(),
-                    operationId,
+                    id,
                     drain ? drainTimeout().toMillis() : null,
                     null);
             if (action.operations) {
@@ -476,16 +473,20 @@ final class MirrorsCommand implements Callable<Integer> {
     }
 
     private int await(Wire wire) {
-        MirrorOperation found = OperationWait.describe(wire, mirror, operationId).stream()
+        MirrorOperation found = OperationWait.describe(wire, mirror, action.await).stream()
                 .findAny()
                 .orElseThrow(() -> new Refused(
                         "Mirror " + mirror + " has no such operation. List the recent ones with --operations."));
         MirrorResponse result =
-                found.result() != null ? found.result() : operation().attach(wire);
+                found.result() != null ? found.result() : operation(found.id()).attach(wire);
         return output().print(result, found.kind() == MirrorOperation.Kind.START ? "Started" : "Stopped");
     }
 
-    private OperationWait operation() {
+    private int runOperation(Wire wire, PrivateApi api, MirrorTopicsRequest request, String did) {
+        return output().print(operation(request.operationId()).run(wire, api, request, screen.err()), did);
+    }
+
+    private OperationWait operation(String operationId) {
         Watch lag = watch(drain && screen.live() && !json ? topicFilter() : topic -> true);
         return new OperationWait(
                 mirror, operationId, () -> connection.connect(clusters), new OperationView(screen, json, lag));
@@ -553,8 +554,7 @@ final class MirrorsCommand implements Callable<Integer> {
             return result(wire, PrivateApi.DELETE_CLUSTER_MIRROR, new DeleteClusterMirrorRequest(mirror), "Deleted");
         }
         if (action.start) {
-            return output().print(
-                            operation().run(wire, PrivateApi.START_MIRROR_TOPICS, request, screen.err()), "Started");
+            return runOperation(wire, PrivateApi.START_MIRROR_TOPICS, request, "Started");
         }
         if (action.pause) {
             return result(wire, PrivateApi.PAUSE_MIRROR_TOPICS, request, "Paused");
@@ -570,7 +570,7 @@ final class MirrorsCommand implements Callable<Integer> {
                     .println("Waiting for lag 0 and 5 s without new records on the source; the timeout is "
                             + drainTimeout().toSeconds() + " s. Ctrl-C does not cancel the drain; --pause does.");
         }
-        return output().print(operation().run(wire, PrivateApi.STOP_MIRROR_TOPICS, request, screen.err()), "Stopped");
+        return runOperation(wire, PrivateApi.STOP_MIRROR_TOPICS, request, "Stopped");
     }
 
     private Duration drainTimeout() {
@@ -578,7 +578,7 @@ final class MirrorsCommand implements Callable<Integer> {
     }
 
     private MirrorResult output() {
-        return new MirrorResult(screen, mirror, json, action.create || action.delete, dryRun, operationId);
+        return new MirrorResult(screen, mirror, json, action.create || action.delete, dryRun);
     }
 
     private MirrorResponse deleteForecast(Wire wire) {

@@ -39,7 +39,7 @@ final class OperationView {
     void show(MirrorOperation operation, Wire wire, long nowMs) {
         String state = operation.state().name();
         String label = state.charAt(0) + state.substring(1).toLowerCase(Locale.ROOT);
-        String count = topics(operation) + " topics";
+        String count = (operation.total() == 0 ? "" : topics(operation) + " topics, ") + "id " + operation.id();
         if (!live) {
             Notice reason = operation.waitingFor();
             print(
@@ -49,8 +49,8 @@ final class OperationView {
             return;
         }
         double fraction = operation.total() == 0 ? -1 : (double) operation.done() / operation.total();
-        List<String> lines = new ArrayList<>(List.of(
-                label + " " + Bar.of(fraction, BAR_COLUMNS, screen.unicode()) + "  " + count + "  " + operation.id()));
+        List<String> lines =
+                new ArrayList<>(List.of(label + " " + Bar.of(fraction, BAR_COLUMNS, screen.unicode()) + "  " + count));
         if (operation.waitingFor() != null) {
             lines.addAll(lag.lines(wire, 1));
         }

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The bodies of the requests and responses of {@link PrivateApi}. Each record defines its bytes as {@link Layout} describes, so the order of
@@ -135,11 +136,32 @@ public final class MirrorMessages {
 
     /** Answer of Create, Delete, Start, Stop, Pause, Resume. {@code warnings} are sentences for the operator. */
     public record MirrorResponse(
-            short errorCode, @Nullable String errorMessage, List<TopicResult> topics, List<String> warnings)
-            implements ResponseBody {}
+            short errorCode,
+            @Nullable String errorMessage,
+            List<TopicResult> topics,
+            List<String> warnings,
+            @Tag(0) String operationId)
+            implements ResponseBody {
+        public MirrorResponse(short errorCode, String errorMessage, List<TopicResult> topics, List<String> warnings) {
+            this(errorCode, errorMessage, topics, warnings, null);
+        }
+
+        public MirrorResponse with(List<TopicResult> otherTopics, List<String> otherWarnings) {
+            return new MirrorResponse(errorCode, errorMessage, otherTopics, otherWarnings, operationId);
+        }
+    }
 
     /** @param errorMessage null, or with error code 0 what there is to say of a success */
-    public record TopicResult(String topic, short errorCode, @Nullable String errorMessage) {}
+    public record TopicResult(
+            String topic, short errorCode, @Nullable String errorMessage, @Tag(0) List<Notice> causes) {
+        public TopicResult(String topic, short errorCode, String errorMessage) {
+            this(topic, errorCode, errorMessage, List.of());
+        }
+
+        public static TopicResult of(String topic, Errors error, Notice... causes) {
+            return new TopicResult(topic, error.code(), Notice.join(List.of(causes)), List.of(causes));
+        }
+    }
 
     /** @param operationId null for all running and recent operations, without their results */
     public record DescribeMirrorOperationsRequest(String mirror, @Nullable String operationId)

@@ -131,7 +131,7 @@ public final class ReplicationLoop implements AutoCloseable {
                 0);
         cluster.listen((before, after) -> {
             if (!before.brokers().equals(after.brokers())) {
-                schedule(() -> onBrokersChanged(after), 0);
+                schedule(() -> onBrokersChanged(before, after), 0);
             }
             // A single node follows nobody, so it skips the pass over its replicas.
             if (!after.brokers().singleNode() || !before.brokers().equals(after.brokers())) {
@@ -156,9 +156,9 @@ public final class ReplicationLoop implements AutoCloseable {
         }
     }
 
-    private void onBrokersChanged(ClusterImage image) {
+    private void onBrokersChanged(ClusterImage before, ClusterImage image) {
         // Fencing has no effect on a single node, so logging it would mislead.
-        if (!image.brokers().singleNode()) {
+        if (!image.brokers().singleNode() && !nodeIds(before, false).equals(nodeIds(image, false))) {
             LOG.info("Active nodes: {}; fenced: {}", nodeIds(image, false), nodeIds(image, true));
         }
         if (image.brokers().epoch(cluster.nodeId()) == brokerEpoch

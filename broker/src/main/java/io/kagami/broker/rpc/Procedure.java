@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
+import io.kagami.protocol.Reflection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
@@ -15,8 +16,6 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -67,11 +66,8 @@ record Procedure(Method method, List<ObjectReader> parameters, ObjectReader resu
     }
 
     CompletionStage<ByteBuffer> invoke(Object target, Object[] arguments) {
-        try {
-            method.setAccessible(true);
-            return ((CompletionStage<?>) method.invoke(target, arguments)).thenApply(Procedure::encode);
-        } catch (ReflectiveOperationException e) {
-            return CompletableFuture.failedFuture(Objects.requireNonNullElse(e.getCause(), e));
-        }
+        method.setAccessible(true);
+        return ((CompletionStage<?>) Reflection.call(() -> method.invoke(target, arguments)))
+                .thenApply(Procedure::encode);
     }
 }

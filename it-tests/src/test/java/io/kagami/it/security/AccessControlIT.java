@@ -18,6 +18,7 @@ import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
@@ -76,10 +77,10 @@ class AccessControlIT {
     @ParameterizedTest
     @CsvSource({
         "CREATE,CREATE_CLUSTER_MIRROR PLAN_CLUSTER_MIRROR",
-        "DELETE,DELETE_CLUSTER_MIRROR DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER CHECK_CLUSTER_MIRROR",
-        "DESCRIBE,DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER CHECK_CLUSTER_MIRROR",
+        "DELETE,DELETE_CLUSTER_MIRROR DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER CHECK_CLUSTER_MIRROR DESCRIBE_MIRROR_OPERATIONS",
+        "DESCRIBE,DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER CHECK_CLUSTER_MIRROR DESCRIBE_MIRROR_OPERATIONS",
         "ALTER_CONFIGS,ALTER_CLUSTER_MIRROR",
-        "ALTER,.*_MIRROR_TOPICS VERIFY_MIRROR_RECORDS DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER CHECK_CLUSTER_MIRROR"
+        "ALTER,.*_MIRROR_TOPICS VERIFY_MIRROR_RECORDS DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER CHECK_CLUSTER_MIRROR DESCRIBE_MIRROR_OPERATIONS"
     })
     void eachMirrorRequestNeedsItsRight(String operation, String allowed) throws Exception {
         acls("--add --mirror " + operation + " --allow-principal User:" + operation + " --operation " + operation)
@@ -114,6 +115,7 @@ class AccessControlIT {
                     case ALTER_CLUSTER_MIRROR -> new AlterClusterMirrorRequest(mirror, Map.of("fetch.min.bytes", "2"));
                     case DELETE_CLUSTER_MIRROR -> new DeleteClusterMirrorRequest(mirror);
                     case DESCRIBE_CLUSTER_MIRRORS -> new DescribeClusterMirrorsRequest(List.of(mirror));
+                    case DESCRIBE_MIRROR_OPERATIONS -> new DescribeMirrorOperationsRequest(mirror, null);
                     case READ_MIRROR_LEDGER -> new ReadMirrorLedgerRequest(false, mirror, List.of(), 0);
                     case READ_MIRROR_STATES -> new ReadMirrorStatesRequest(mirror, List.of());
                     case WRITE_MIRROR_STATES -> new WriteMirrorStatesRequest(mirror, List.of());

@@ -11,6 +11,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -99,7 +100,7 @@ final class CommandResults {
     private TopicResult finalResult(Command command, TopicResult result, List<PartitionStatus> parts) {
         List<PartitionStatus> failed = parts.stream().filter(command::hasFailed).toList();
         if (!failed.isEmpty()) {
-            return refused(result.topic(), "mirroring failed", failed);
+            return refused(result.topic(), StatusCode.MIRRORING_FAILED, failed);
         }
         Set<String> unfinished = parts.stream()
                 .filter(part -> !command.isSettled(part))
@@ -115,10 +116,10 @@ final class CommandResults {
                 "not all partitions are mirrored yet (" + String.join(", ", unfinished) + ")" + cause);
     }
 
-    static TopicResult refused(String topic, String summary, List<PartitionStatus> failed) {
+    static TopicResult refused(String topic, StatusCode summary, List<PartitionStatus> failed) {
         List<String> reasons = failed.stream()
                 .map(part -> part.id().partition() + " (" + part.state().errorMessage() + ")")
                 .toList();
-        return TopicResults.invalidState(topic, summary + ": partition " + Texts.some(reasons));
+        return TopicResults.invalidState(topic, summary.of(Texts.some(reasons)));
     }
 }

@@ -13,6 +13,8 @@ import io.kagami.mirror.status.TruncationPreview.Range;
 import io.kagami.mirror.sync.AclGate;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -66,11 +68,8 @@ final class ExistingTopicCheck {
 
     void begin() {
         if (topic.partitions().size() < destination.partitions()) {
-            done.accept(new TopicResult(
-                    topic.name(),
-                    Errors.INVALID_REQUEST.code(),
-                    "the topic has " + destination.partitions() + " partitions on the destination and "
-                            + topic.partitions().size() + " on the source"));
+            Notice counts = StatusCode.PARTITIONS_REMOVED.of(topic.partitions().size(), destination.partitions());
+            done.accept(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, counts));
             return;
         }
         source.mirrors().positions(List.of(destination.topicId()), response -> {
@@ -78,8 +77,8 @@ final class ExistingTopicCheck {
             if (!response.ok()) {
                 done.accept(new TopicResult(topic.name(), Errors.NETWORK_EXCEPTION.code(), response.failure()));
             } else if (loop.isPresent()) {
-                done.accept(new TopicResult(
-                        topic.name(), Errors.INVALID_REQUEST.code(), loop.get().text()));
+                done.accept(TopicResult.of(
+                        topic.name(), Errors.INVALID_REQUEST, loop.get().cause()));
             } else if (permits.contains(Permit.RECOPY)) {
                 adopt(List.of()); // a recopy permits truncating everything
             } else {
@@ -103,30 +102,21 @@ final class ExistingTopicCheck {
     }
 
     private void decide(TruncationPreview preview) {
-        List<String> problems = new ArrayList<>(preview.problems());
+        List<Notice> causes = new ArrayList<>();
         if (!preview.diverged().isEmpty()) {
-            problems.add(describe(
-                    preview.diverged(),
-                    "may not exist on the source; add --truncate-local to "
-                            + (mirror.config().salvage() ? "save them to a salvage file and " : "") + "truncate them"));
+            causes.add(StatusCode.START_WOULD_TRUNCATE.of(describe(preview.diverged(), "may not exist on the source")));
         }
         if (!preview.unrelated().isEmpty()) {
-            problems.add(describe(
-                    preview.unrelated(),
-                    "have no alignment position: neither cluster has a record of mirroring the topic from the "
-                            + "other; use --from-scratch to truncate all of them and mirror the topic again"));
+            causes.add(StatusCode.START_UNALIGNED.of(describe(preview.unrelated(), "have no alignment position")));
         }
-        if (!problems.isEmpty()) {
-            String reason = preview.diverged().isEmpty() && preview.unrelated().isEmpty()
-                    ? "the destination's records could not be compared with the source's"
-                    : "destination records would be truncated";
-            done.accept(new TopicResult(
-                    topic.name(),
-                    Errors.INVALID_REQUEST.code(),
-                    "not started, because " + reason + ": " + String.join("; ", problems)));
-            return;
+        if (!preview.problems().isEmpty()) {
+            causes.add(StatusCode.START_NOT_COMPARED.of(String.join("; ", preview.problems())));
         }
-        adopt(preview.permitted());
+        if (causes.isEmpty()) {
+            adopt(preview.permitted());
+        } else {
+            done.accept(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, causes.toArray(Notice[]::new)));
+        }
     }
 
     private void adopt(List<Range> permitted) {

@@ -9,12 +9,12 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -69,22 +69,18 @@ final class MirrorCommands {
             List<String> exclude,
             Set<Permit> permits,
             CompletableFuture<List<TopicResult>> response) {
-        TopicSelection selected = TopicSelection.of(mirror, words, exclude);
-        List<TopicResult> results = new ArrayList<>(selected.refused());
+        List<TopicResult> results = new ArrayList<>();
         List<String> toChange = new ArrayList<>();
-        for (LocalTopic topic : selected.topics()) {
-            if (topic.desired() == Desired.STOPPED) {
-                if (words.contains(topic.name())) {
-                    results.add(TopicResults.invalidState(topic.name(), "the topic is stopped"));
-                }
-                continue;
-            }
+        List<String> toMirror = new ArrayList<>();
+        for (LocalTopic topic : activeTopics(words, exclude, results)) {
             if (permits.contains(Permit.RECOPY) && topic.desired() == Desired.PAUSED) {
-                results.add(TopicResults.invalidState(
-                        topic.name(), "the topic is paused; resume it before using --recopy"));
+                results.add(TopicResults.invalidState(topic.name(), StatusCode.TOPIC_PAUSED.of()));
                 continue;
             }
             toChange.add(topic.name());
+            if (topic.desired() == Desired.MIRRORING) {
+                toMirror.add(topic.name());
+            }
             boolean nothing = topic.desired() == Desired.PAUSED && !permits.contains(Permit.ACCEPT_CONFIG);
             results.add(new TopicResult(
                     topic.name(),
@@ -93,12 +89,6 @@ final class MirrorCommands {
                             ? "the topic is paused and was not changed; resume it, then recover any failed partitions"
                             : null));
         }
-        Map<String, Desired> desired = new TreeMap<>();
-        selected.topics().forEach(topic -> desired.put(topic.name(), topic.desired()));
-        List<String> toMirror = toChange.stream()
-                .filter(name -> desired.get(name) == Desired.MIRRORING)
-                .toList();
-
         // Partitions read the permits from this metadata record when they align.
         Set<Permit> stored = EnumSet.of(Permit.RECOVER);
         stored.addAll(permits);
@@ -114,22 +104,12 @@ final class MirrorCommands {
 
     private void change(
             List<String> words, List<String> exclude, Desired to, CompletableFuture<List<TopicResult>> response) {
-        TopicSelection selected = TopicSelection.of(mirror, words, exclude);
-        List<TopicResult> results = new ArrayList<>(selected.refused());
+        List<TopicResult> results = new ArrayList<>();
         List<String> toChange = new ArrayList<>();
-        for (LocalTopic topic : selected.topics()) {
-            if (topic.desired() == Desired.STOPPED) {
-                if (words.contains(topic.name())) {
-                    results.add(TopicResults.invalidState(topic.name(), "the topic is stopped"));
-                }
-                continue;
-            }
+        for (LocalTopic topic : activeTopics(words, exclude, results)) {
             String rule = to == Desired.MIRRORING ? mirror.config().exclude().excludedBy(topic.name()) : null;
             if (rule != null && topic.desired() == Desired.PAUSED) {
-                results.add(new TopicResult(
-                        topic.name(),
-                        Errors.INVALID_REQUEST.code(),
-                        "the topic stays paused because it matches \"" + rule + "\" in topics.exclude"));
+                results.add(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, StatusCode.STAYS_PAUSED.of(rule)));
                 continue;
             }
             if (topic.desired() == to) {
@@ -142,6 +122,18 @@ final class MirrorCommands {
         }
         List<String> resumed = to == Desired.MIRRORING ? toChange : List.of();
         propose(toChange, to, Set.of(), response, () -> outcomes.await(resumed, Map.of(), results, response));
+    }
+
+    /** A stopped topic is refused if it is named, and skipped by a pattern. */
+    private List<LocalTopic> activeTopics(List<String> words, List<String> exclude, List<TopicResult> refused) {
+        TopicSelection selected = TopicSelection.of(mirror, words, exclude);
+        refused.addAll(selected.refused());
+        selected.topics().stream()
+                .filter(topic -> topic.desired() == Desired.STOPPED && words.contains(topic.name()))
+                .forEach(topic -> refused.add(TopicResults.invalidState(topic.name(), StatusCode.TOPIC_STOPPED.of())));
+        return selected.topics().stream()
+                .filter(topic -> topic.desired() != Desired.STOPPED)
+                .toList();
     }
 
     private void propose(

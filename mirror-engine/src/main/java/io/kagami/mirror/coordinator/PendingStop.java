@@ -16,6 +16,8 @@ import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -101,7 +103,7 @@ final class PendingStop {
                 onStopped(topic);
                 continue;
             }
-            String refusal = drains()
+            Notice refusal = drains()
                     ? drainRefusal(topic, statuses)
                     : request.permits().contains(Permit.FORCE) ? null : forceReason(topic, statuses);
             if (refusal == null) {
@@ -116,9 +118,7 @@ final class PendingStop {
     private void onStopped(LocalTopic topic) {
         boolean undrained = drains() && !topic.permits().contains(Permit.DRAIN);
         if (undrained && operation.precedes(topic)) {
-            add(TopicResults.invalidState(
-                    topic.name(),
-                    "the topic was not drained because another command stopped it first; see its receipt"));
+            add(TopicResults.invalidState(topic.name(), StatusCode.STOPPED_FIRST.of()));
             return;
         }
         if (undrained) {
@@ -129,48 +129,41 @@ final class PendingStop {
     }
 
     /** Why the stop needs {@code --force}, or null. */
-    private String forceReason(LocalTopic topic, StatusSnapshot statuses) {
+    private Notice forceReason(LocalTopic topic, StatusSnapshot statuses) {
         List<String> unknown = statuses.of(topic.name()).stream()
                 .filter(PartitionStatus::isUnknown)
                 .map(part -> part.id().partition() + " (" + part.note() + ")")
                 .toList();
         if (!unknown.isEmpty()) {
-            return "the state is unknown for " + (unknown.size() == 1 ? "partition " : "partitions ")
-                    + Texts.some(unknown) + "; use --force to fail over anyway";
+            return StatusCode.STOP_OF_UNKNOWN.of(Texts.some(unknown));
         }
         if (topic.isRecopying()
                 && statuses.of(topic.name()).stream()
                         .anyMatch(part -> part.fetch().caughtUpAtMs() < 0 && !Lifecycle.isRecopied(part.state()))) {
-            return "the topic is being recopied and is not known to have caught up; if its previous records were already truncated, kagami ledger --mirror "
-                    + mirror.name() + " lists their salvage files. Use --force to fail over anyway";
+            return StatusCode.STOP_OF_RECOPY.of(mirror.name());
         }
         List<String> which = statuses.of(topic.name()).stream()
-                .filter(part -> part.state() != null && part.state().unsettled())
+                .filter(part -> part.state() == null || part.state().unsettled())
                 .map(part -> part.id().partition() + " ("
-                        + part.phase()
-                        + (part.state().errorMessage() == null
+                        + part.stateName()
+                        + (part.state() == null || part.state().error() == null
                                 ? ""
-                                : ": " + part.state().errorMessage()) + ")")
+                                : ": " + part.state().errorMessage())
+                        + ")")
                 .toList();
-        return which.isEmpty()
-                ? null
-                : "the log is not known to be aligned with the source in partition " + Texts.some(which)
-                        + "; use --force to fail over anyway";
+        return which.isEmpty() ? null : StatusCode.STOP_OF_UNALIGNED.of(Texts.some(which));
     }
 
     /** Why a drain could never finish, or null. */
-    private static String drainRefusal(LocalTopic topic, StatusSnapshot statuses) {
+    private static Notice drainRefusal(LocalTopic topic, StatusSnapshot statuses) {
         if (topic.desired() == Desired.PAUSED) {
-            return "the topic cannot be drained because it is paused. Resume it first, or stop it without --drain";
+            return StatusCode.DRAIN_OF_PAUSED.of();
         }
         List<String> failed = statuses.of(topic.name()).stream()
                 .filter(part -> part.phase() == Phase.FAILED && part.state().retryAttempt() < 0)
                 .map(part -> part.id().partition() + " (" + part.state().errorMessage() + ")")
                 .toList();
-        return failed.isEmpty()
-                ? null
-                : "the topic cannot be drained because mirroring has failed for partition " + Texts.some(failed)
-                        + ". Recover it first, or stop it without --drain";
+        return failed.isEmpty() ? null : StatusCode.DRAIN_OF_FAILED.of(Texts.some(failed));
     }
 
     /** Topics that an earlier command has stopped. */

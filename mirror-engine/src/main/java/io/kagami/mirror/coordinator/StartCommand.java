@@ -11,6 +11,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation.State;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Optional;
 
@@ -56,7 +57,7 @@ final class StartCommand implements Runnable, TopicStarter.Observer {
     @Override
     public Optional<TopicResult> skip(String name) {
         if (operation.hasEnded()) {
-            return Optional.of(TopicResults.invalidState(name, "the operation has ended"));
+            return Optional.of(TopicResults.invalidState(name, StatusCode.OPERATION_EXPIRED.of()));
         }
         LocalTopic topic = mirror.cluster().topic(name).orElse(null);
         if (topic == null) {
@@ -81,10 +82,7 @@ final class StartCommand implements Runnable, TopicStarter.Observer {
                 operation.add(
                         result.errorCode() != 0 || failed.isEmpty()
                                 ? result
-                                : CommandResults.refused(
-                                        result.topic(),
-                                        "the topic is already mirrored and has failed (use --recover to retry)",
-                                        failed));
+                                : CommandResults.refused(result.topic(), StatusCode.START_OF_FAILED, failed));
             }
             operation.finish();
         });

@@ -18,6 +18,8 @@ import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation.State;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -123,12 +125,10 @@ final class StopCommands {
     }
 
     private void onDrained(PendingStop stop, DrainRun.Result result) {
+        long seconds = stop.request().timeoutMs() / 1000;
         result.refused()
-                .forEach((topic, reason) -> stop.add(new TopicResult(
-                        topic,
-                        Errors.REQUEST_TIMED_OUT.code(),
-                        "the topic was not drained within " + stop.request().timeoutMs() / 1000
-                                + " s and is still mirrored: " + reason)));
+                .forEach((topic, reason) -> stop.add(
+                        TopicResult.of(topic, Errors.REQUEST_TIMED_OUT, StatusCode.NOT_DRAINED.of(seconds, reason))));
         stop.warnOfUnmirrored(result.sourceTopics());
         result.drained()
                 .forEach(topic -> deletedEarlier(topic, result.statuses()).ifPresent(stop::warn));
@@ -263,13 +263,11 @@ final class StopCommands {
                 .filter(part -> part.note() != null)
                 .map(part -> "partition " + part.id().partition() + ": " + part.note())
                 .toList());
-        String missing = statuses.of(name).stream().allMatch(PartitionStatus::writable)
-                ? "all partitions are writable, but the receipt is not written yet"
-                : "the stop is recorded and still in progress; not all partitions are writable yet"
-                        + (notes.isEmpty() ? "" : " (" + notes + ")");
-        missing += mirror.cluster().fullDisks().map(disks -> "; " + disks).orElse("");
+        Notice missing = statuses.of(name).stream().allMatch(PartitionStatus::writable)
+                ? StatusCode.RECEIPT_PENDING.of()
+                : StatusCode.STOP_PENDING.of().with("partitions", notes.isEmpty() ? null : notes);
         String quorum = mirror.leadership().quorumProblem();
-        return new TopicResult(
-                name, Errors.REQUEST_TIMED_OUT.code(), quorum.isEmpty() ? missing : missing + ". " + quorum);
+        missing = missing.with("disks", mirror.cluster().fullDisks().orElse(null));
+        return TopicResult.of(name, Errors.REQUEST_TIMED_OUT, missing.with("quorum", quorum.isEmpty() ? null : quorum));
     }
 }

@@ -4,6 +4,9 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.List;
 
 /** The common results of a command for one topic. */
 final class TopicResults {
@@ -17,12 +20,11 @@ final class TopicResults {
         return new TopicResult(topic, Refused.codeOf(failure), Texts.reason(failure));
     }
 
-    static TopicResult invalidState(String topic, String reason) {
-        return new TopicResult(topic, MirrorError.INVALID_CLUSTER_MIRROR_STATE.code(), reason);
+    static TopicResult invalidState(String topic, Notice cause) {
+        return new TopicResult(topic, MirrorError.INVALID_CLUSTER_MIRROR_STATE.code(), cause.text(), List.of(cause));
     }
 
     static TopicResult superseded(String topic) {
-        return invalidState(
-                topic, "the topic was changed after this operation began; repeat the command if it should still apply");
+        return invalidState(topic, StatusCode.SUPERSEDED.of());
     }
 }

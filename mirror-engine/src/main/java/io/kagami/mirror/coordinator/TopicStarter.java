@@ -19,6 +19,7 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -153,8 +154,7 @@ final class TopicStarter {
         String rule = mirror.config().exclude().excludedBy(name);
         ClusterMetadata.Topic topic = metadata.topics().get(name);
         if (rule != null) {
-            refused.add(new TopicResult(
-                    name, Errors.INVALID_REQUEST.code(), "the topic matches \"" + rule + "\" in topics.exclude"));
+            refused.add(TopicResult.of(name, Errors.INVALID_REQUEST, StatusCode.EXCLUDED_BY_RULE.of(rule)));
         } else if (topic == null || topic.errorCode() != 0) {
             Errors error = topic == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.forCode(topic.errorCode());
             refused.add(new TopicResult(
@@ -204,8 +204,8 @@ final class TopicStarter {
                             Errors.NETWORK_EXCEPTION.code(),
                             "the check for a mirroring loop could not be completed: " + reported.failure()));
                 } else if (loop.isPresent()) {
-                    refused.add(new TopicResult(
-                            name, Errors.INVALID_REQUEST.code(), loop.get().text()));
+                    refused.add(TopicResult.of(
+                            name, Errors.INVALID_REQUEST, loop.get().cause()));
                 } else {
                     clear.add(name);
                 }
@@ -353,12 +353,10 @@ final class TopicStarter {
                         MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR.code(),
                         "the topic belongs to mirror " + destination.mirror()));
             } else if (destination.desired() == Desired.PAUSED) {
-                done.accept(TopicResults.invalidState(topic.name(), "the topic is paused; use --resume"));
+                done.accept(TopicResults.invalidState(topic.name(), StatusCode.TOPIC_PAUSED.of()));
             } else if (permits.contains(Permit.RECOPY)) {
                 done.accept(TopicResults.invalidState(
-                        topic.name(),
-                        "the topic is already mirrored; to copy it again, run kagami mirrors --recover --mirror "
-                                + mirror.name() + " --topics " + topic.name() + " --recopy"));
+                        topic.name(), StatusCode.ALREADY_MIRRORED.of(mirror.name(), topic.name())));
             } else {
                 done.accept(new TopicResult(
                         topic.name(),
@@ -373,13 +371,8 @@ final class TopicStarter {
                 : destination.sourceTopicId();
         boolean wasMirrored = destination.mirror() != null;
         if (!topic.topicId().equals(known) && !(topic.topicId().equals(Uuid.ZERO_UUID) && wasMirrored)) {
-            done.accept(new TopicResult(
-                    topic.name(),
-                    Errors.INCONSISTENT_TOPIC_ID.code(),
-                    "a destination topic with this name exists with ID " + destination.topicId()
-                            + ", but the source topic has ID " + topic.topicId()
-                            + ". To mirror the source topic from the beginning, delete the "
-                            + "destination topic first (kafka-topics --delete)"));
+            Notice other = StatusCode.TOPIC_ID_DIFFERS.of(destination.topicId(), topic.topicId());
+            done.accept(TopicResult.of(topic.name(), Errors.INCONSISTENT_TOPIC_ID, other));
             return;
         }
         // A repeated command can race with its first operation, which a new coordinator has resumed.
@@ -394,7 +387,7 @@ final class TopicStarter {
         for (PartitionInfo info : topic.partitions()) {
             Notice refusal = EpochFence.refusal(info.leaderEpoch());
             if (refusal != null) {
-                done.accept(new TopicResult(topic.name(), Errors.INVALID_REQUEST.code(), refusal.text()));
+                done.accept(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, refusal));
                 return;
             }
             epochs.put(info.partition(), EpochFence.initial(info.leaderEpoch()));

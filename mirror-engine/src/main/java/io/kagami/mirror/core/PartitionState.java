@@ -19,7 +19,7 @@ public record PartitionState(
         Phase phase, int stateEpoch, Phase previous, int retryAttempt, Notice error, long recoveryIndex) {
     /**
      * As {@link #previous}: a retriable failure or a pause has interrupted the recover of an {@link #unsettled} partition. PAUSING is never a previous
-     * state otherwise. A field of its own would change the layout of calls between nodes.
+     * state otherwise. A field of its own would change the stored format.
      */
     static final Phase UNSETTLED_RECOVER = Phase.PAUSING;
 

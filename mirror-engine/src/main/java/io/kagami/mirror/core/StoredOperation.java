@@ -45,8 +45,7 @@ public record StoredOperation(MirrorOperation status, OperationRequest request, 
             warnings.add("the stored result omits some messages"
                     + (kept.size() < topics.size() ? " and " + (topics.size() - kept.size()) + " further topics" : ""));
         }
-        MirrorResponse abridged = new MirrorResponse(result.errorCode(), result.errorMessage(), kept, warnings);
-        return new StoredOperation(status.withResult(abridged), null, 0);
+        return new StoredOperation(status.withResult(result.with(kept, warnings)), null, 0);
     }
 
     public boolean hasEnded() {

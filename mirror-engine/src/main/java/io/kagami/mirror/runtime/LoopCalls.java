@@ -4,7 +4,8 @@ import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.Stages;
 import io.kagami.mirror.peer.OpenRequests;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import java.lang.reflect.Method;
+import io.kagami.protocol.Reflection;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -47,22 +48,11 @@ final class LoopCalls {
      * @param target runs on the loop with the response of each call, and returns the object that serves it
      */
     <T> T view(Class<T> calls, Function<CompletableFuture<?>, T> target) {
-        return calls.cast(Proxy.newProxyInstance(
-                calls.getClassLoader(),
-                new Class<?>[] {calls},
-                (proxy, method, arguments) -> serve(
-                        response -> Stages.forward(invoke(method, target.apply(response), arguments), response))));
-    }
-
-    private static CompletionStage<?> invoke(Method method, Object target, Object[] arguments) {
-        try {
-            return (CompletionStage<?>) method.invoke(target, arguments);
-        } catch (ReflectiveOperationException e) {
-            if (e.getCause() instanceof Error error) {
-                throw error;
-            }
-            throw e.getCause() instanceof RuntimeException thrown ? thrown : new IllegalStateException(e);
-        }
+        InvocationHandler onLoop = (proxy, method, arguments) -> serve(response -> {
+            Object stage = Reflection.call(() -> method.invoke(target.apply(response), arguments));
+            Stages.forward((CompletionStage<?>) stage, response);
+        });
+        return calls.cast(Proxy.newProxyInstance(calls.getClassLoader(), new Class<?>[] {calls}, onLoop));
     }
 
     /** Fails the open calls, whose tasks the loop will drop. */

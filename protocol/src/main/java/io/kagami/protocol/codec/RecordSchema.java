@@ -1,6 +1,7 @@
 package io.kagami.protocol.codec;
 
 import io.kagami.protocol.Layout;
+import io.kagami.protocol.Reflection;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
@@ -47,7 +48,7 @@ public final class RecordSchema {
         RecordComponent[] declared = record.getRecordComponents();
         Class<?>[] types = Arrays.stream(declared).map(RecordComponent::getType).toArray(Class<?>[]::new);
         defaults = Arrays.stream(types).map(RecordSchema::defaultOf).toArray();
-        constructor = reflect(() -> record.getDeclaredConstructor(types));
+        constructor = Reflection.call(() -> record.getDeclaredConstructor(types));
         List<Field> fields = new ArrayList<>();
         List<Shape> shapes = new ArrayList<>();
         Map<Integer, Field> taggedFields = new HashMap<>();
@@ -108,7 +109,7 @@ public final class RecordSchema {
             }
         }
         System.arraycopy(first, 0, values, 0, first.length);
-        return reflect(() -> constructor.newInstance(values));
+        return Reflection.call(() -> constructor.newInstance(values));
     }
 
     FieldType type() {
@@ -130,7 +131,7 @@ public final class RecordSchema {
         Struct struct = new Struct(schema);
         Map<Integer, Object> tagged = new TreeMap<>();
         for (Component component : components) {
-            Object value = reflect(() -> component.accessor().invoke(record));
+            Object value = Reflection.call(() -> component.accessor().invoke(record));
             if (component.tag() == null) {
                 struct.set(component.name(), value);
             } else if (value != null && !value.equals(defaults[component.index()])) {
@@ -150,18 +151,6 @@ public final class RecordSchema {
                 values[component.index()] = value;
             }
         }
-        return reflect(() -> constructor.newInstance(values));
-    }
-
-    private interface Reflection<T> {
-        T run() throws ReflectiveOperationException;
-    }
-
-    private static <T> T reflect(Reflection<T> work) {
-        try {
-            return work.run();
-        } catch (ReflectiveOperationException e) {
-            throw e.getCause() instanceof RuntimeException thrown ? thrown : new IllegalStateException(e);
-        }
+        return Reflection.call(() -> constructor.newInstance(values));
     }
 }

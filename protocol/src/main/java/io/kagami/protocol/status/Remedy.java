@@ -61,6 +61,13 @@ public enum Remedy {
     RESTORE_REPLICAS("{steps}"),
     FREE_DISKS("Free the full disks"),
     ADD_REPLICAS("Add replicas with kafka-reassign-partitions.sh, and raise default.replication.factor for new topics"),
+    RESUME("Use --resume"),
+    FORCE("Use --force to fail over anyway"),
+    REPEAT("Repeat the command if it should still apply"),
+    RESUME_OR_STOP("Resume it first, or stop it without --drain"),
+    RECOVER_OR_STOP("Recover it first, or stop it without --drain"),
+    RECOPY_TOPIC("To copy it again, run kagami mirrors --recover --mirror {mirror} --topics {topic} --recopy"),
+    DELETE_TOPIC("To mirror the source topic, delete the destination topic first (kafka-topics --delete)"),
     ADD_DISK_SPACE("Add disk space, mirror fewer topics, or set a later start position");
 
     private final String template;

@@ -290,7 +290,38 @@ public enum StatusCode {
             "partition {partition} may have missed tombstones from offset {offset} on, so keys that the source has deleted may still exist",
             Remedy.RECOPY),
     LOSSES_RECORDED("the loss ledger has entries for these partitions ({kinds})", Remedy.READ_LEDGER),
-    LOSSES_UNKNOWN("{reason}");
+    LOSSES_UNKNOWN("{reason}"),
+
+    // Results of commands
+    TOPIC_STOPPED("the topic is stopped"),
+    TOPIC_PAUSED("the topic is paused", Remedy.RESUME),
+    STAYS_PAUSED("the topic stays paused because it matches \"{rule}\" in topics.exclude"),
+    EXCLUDED_BY_RULE("the topic matches \"{rule}\" in topics.exclude"),
+    ALREADY_MIRRORED("the topic is already mirrored", Remedy.RECOPY_TOPIC),
+    TOPIC_ID_DIFFERS(
+            "a destination topic with this name exists with ID {id}, but the source topic has ID {sourceId}",
+            Remedy.DELETE_TOPIC),
+    MIRRORING_FAILED("mirroring failed: partition {partitions}"),
+    START_OF_FAILED("the topic is already mirrored and has failed: partition {partitions}", Remedy.RECOVER),
+    START_WOULD_TRUNCATE("destination records would be truncated: {offsets}", Remedy.TRUNCATE_LOCAL),
+    START_UNALIGNED("destination records would be truncated: {offsets}", Remedy.FROM_SCRATCH),
+    START_NOT_COMPARED("the destination's records could not be compared with the source's: {reason}"),
+    STOP_OF_UNKNOWN("the state is unknown for partition {partitions}", Remedy.FORCE),
+    STOP_OF_UNALIGNED("the log is not known to be aligned with the source in partition {partitions}", Remedy.FORCE),
+    STOP_OF_RECOPY(
+            "the topic is being recopied and is not known to have caught up; if its previous records were already truncated, kagami ledger --mirror {mirror} lists their salvage files",
+            Remedy.FORCE),
+    STOP_PENDING(
+            "the stop is recorded and still in progress; not all partitions are writable yet< ({partitions})><; {disks}><. {quorum}>"),
+    RECEIPT_PENDING("all partitions are writable, but the receipt is not written yet<; {disks}><. {quorum}>"),
+    DRAIN_OF_PAUSED("the topic cannot be drained because it is paused", Remedy.RESUME_OR_STOP),
+    DRAIN_OF_FAILED(
+            "the topic cannot be drained because mirroring has failed for partition {partitions}",
+            Remedy.RECOVER_OR_STOP),
+    NOT_DRAINED("the topic was not drained within {seconds} s and is still mirrored: {reason}"),
+    STOPPED_FIRST("the topic was not drained because another command stopped it first; see its receipt"),
+    SUPERSEDED("the topic was changed after this operation began", Remedy.REPEAT),
+    OPERATION_EXPIRED("the operation expired before it changed this topic", Remedy.REPEAT);
 
     private static final Map<String, StatusCode> BY_NAME =
             Stream.of(values()).collect(Collectors.toMap(Enum::name, code -> code));

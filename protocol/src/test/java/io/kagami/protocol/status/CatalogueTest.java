@@ -74,6 +74,8 @@ class CatalogueTest {
                         StatusCode.LOGS_DIVERGE,
                         StatusCode.EMPTY_LOG_DIVERGES,
                         StatusCode.LOCAL_RECORDS,
-                        StatusCode.NO_ALIGNMENT_POSITION);
+                        StatusCode.NO_ALIGNMENT_POSITION,
+                        StatusCode.START_WOULD_TRUNCATE,
+                        StatusCode.START_UNALIGNED);
     }
 }

@@ -117,7 +117,7 @@ public final class HungDiskHandler implements Handler {
         if (response instanceof MirrorResponse result) {
             List<String> warnings = new ArrayList<>(result.warnings());
             warnings.addAll(lines);
-            return new MirrorResponse(result.errorCode(), result.errorMessage(), result.topics(), warnings);
+            return result.with(result.topics(), warnings);
         }
         if (response instanceof CheckClusterMirrorResponse check) {
             return naming(hangs, lines, check);

@@ -8,6 +8,7 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.MirrorOperation.Kind;
 import io.kagami.protocol.MirrorOperation.State;
+import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -94,9 +95,10 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
         if (operation.hasEnded()) {
             MirrorResponse result = status.result();
             out.int16(result.errorCode()).string(result.errorMessage());
-            out.list(
-                    result.topics(),
-                    each -> out.string(each.topic()).int16(each.errorCode()).string(each.errorMessage()));
+            out.list(result.topics(), each -> out.string(each.topic())
+                    .int16(each.errorCode())
+                    .string(each.errorMessage())
+                    .list(each.causes(), cause -> out.string(cause.code()).strings(cause.values())));
             out.list(result.warnings(), out::string);
         } else {
             TopicRequest selection = operation.request().selection();
@@ -122,8 +124,13 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
             MirrorResponse result = new MirrorResponse(
                     in.int16(),
                     in.string(),
-                    in.list(() -> new TopicResult(in.string(), in.int16(), in.string())),
-                    in.list(in::string));
+                    in.list(() -> new TopicResult(
+                            in.string(),
+                            in.int16(),
+                            in.string(),
+                            in.list(() -> new Notice(in.string(), in.strings())))),
+                    in.list(in::string),
+                    status.id());
             return new StoredOperation(status.withResult(result), null, index);
         }
         TopicRequest selection =

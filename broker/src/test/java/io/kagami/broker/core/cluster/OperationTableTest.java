@@ -13,6 +13,7 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.MirrorOperation.Kind;
 import io.kagami.protocol.MirrorOperation.State;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -74,14 +75,15 @@ class OperationTableTest {
                 1,
                 2,
                 0,
-                new MirrorResponse((short) 0, null, topics, List.of("w")),
+                new MirrorResponse((short) 0, null, topics, List.of("w"), id),
                 null));
     }
 
     @Test
     void theFirstRequestAndResultAreFinalAndSurviveASnapshot() {
         StoredOperation request = running("a", "t");
-        StoredOperation result = ended("b", List.of(new TopicResult("t", (short) 7, "late")));
+        StoredOperation result = ended(
+                "b", List.of(TopicResult.of("t", Errors.REQUEST_TIMED_OUT, StatusCode.NOT_DRAINED.of(30, "lag"))));
         List.of(request, running("a", "u"), result, running("b", "t"), ended("b", List.of()))
                 .forEach(this::store);
         assertThat(ClusterSnapshot.decode(ClusterSnapshot.encode(state))

@@ -19,6 +19,7 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.MirrorOperation.State;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.mirror.Operator.CliResult;
 import io.kagami.sim.world.Node;
 import java.util.List;
@@ -180,6 +181,7 @@ class OperationTest {
         mirroring(1, world -> {
             MirrorResponse first = ok(world.operator.command(PrivateApi.STOP_MIRROR_TOPICS, request("a", "t0")));
             ok(world.operator.start("t0", Permit.TRUNCATE_LOCAL));
+            assertThat(first.operationId()).isEqualTo("a");
             assertThat(errorOf(world.operator.command(PrivateApi.STOP_MIRROR_TOPICS, request("a", "t1"))))
                     .isEqualTo(Errors.INVALID_REQUEST.code());
             world.crash(true);
@@ -226,6 +228,18 @@ class OperationTest {
             world.world.isolate(coordinator(world).machine());
             world.await("the CLI's exit", 200_000, drain::isDone);
             assertThat(drain.join().exitCode()).isEqualTo(1);
+        });
+    }
+
+    @Test
+    void aTopicThatHasNoStateYetNeedsForce() {
+        mirroring(1, world -> {
+            world.source.produce(world.source.create("new", 1).partitions.get(0));
+            coordinator(world).data().under("__mirror_state").hang(call -> true);
+            ok(world.operator.start("new"));
+            assertThat(world.operator.stop("new").topics().get(0).causes())
+                    .containsExactly(StatusCode.STOP_OF_UNALIGNED.of("0 (NONE)"));
+            assertThat(world.topic("new").desired()).isEqualTo(Desired.MIRRORING);
         });
     }
 }

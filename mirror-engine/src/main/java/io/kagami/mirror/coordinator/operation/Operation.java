@@ -13,6 +13,7 @@ import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.MirrorOperation.Kind;
 import io.kagami.protocol.MirrorOperation.State;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -76,10 +77,7 @@ public final class Operation {
     public Optional<TopicResult> expiry(String topic) {
         return resumedAtAgeMs <= request.timeoutMs() + (request.kind() == Kind.START ? START_EXPIRY_MS : STOP_EXPIRY_MS)
                 ? Optional.empty()
-                : Optional.of(new TopicResult(
-                        topic,
-                        Errors.REQUEST_TIMED_OUT.code(),
-                        "the operation had expired when a new coordinator resumed it; repeat the command"));
+                : Optional.of(TopicResult.of(topic, Errors.REQUEST_TIMED_OUT, StatusCode.OPERATION_EXPIRED.of()));
     }
 
     /** A resumed drain gets the rest of its timeout, but enough time to see the source idle again. */
@@ -142,7 +140,8 @@ public final class Operation {
                 results.stream()
                         .sorted(Comparator.comparing(TopicResult::topic))
                         .toList(),
-                List.copyOf(warnings));
+                List.copyOf(warnings),
+                request.isDryRun() ? null : request.id());
         outcome.complete(new MirrorOperation(
                 request.id(),
                 request.kind(),

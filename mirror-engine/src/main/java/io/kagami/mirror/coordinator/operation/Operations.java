@@ -187,8 +187,7 @@ public final class Operations {
         warnings.add("the end of operation " + status.id()
                 + " is not stored in the metadata yet, so a new coordinator may resume it; check with --operations");
         mirror.executor().after(STORE_MS, () -> entry.reported()
-                .complete(status.withResult(
-                        new MirrorResponse(result.errorCode(), result.errorMessage(), result.topics(), warnings))));
+                .complete(status.withResult(result.with(result.topics(), warnings))));
     }
 
     /** Retries until the term ends. */

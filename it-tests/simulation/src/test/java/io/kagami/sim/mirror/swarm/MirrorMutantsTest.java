@@ -174,7 +174,7 @@ class MirrorMutantsTest {
                     swarm(Event.STOP, Event.PAUSE, Event.RESUME),
                     edit(
                             "mirror/coordinator/MirrorCommands",
-                            "TopicResults.invalidState(topic.name(), \"the topic is stopped\")",
+                            "TopicResults.invalidState(topic.name(), StatusCode.TOPIC_STOPPED.of())",
                             "TopicResults.ok(topic.name())")),
             mutant(
                     "synced offsets are bounded by the log end",
