@@ -30,7 +30,7 @@ class OperationsIT {
     @Test
     void aDrainEndsOnTheNextCoordinatorAndTheCliReportsIt(SourceKafka source) {
         String name = "operations";
-        Fill.create(source.bootstrap(), name, 3, Map.of());
+        Fill.create(source.bootstrap(), name, 1, Map.of());
         try (MirroringCluster cluster = new MirroringCluster(name, KagamiCluster.SHORT_SESSIONS);
                 KafkaProducer<byte[], byte[]> producer = Fill.producer(
                         source.bootstrap(),
@@ -42,7 +42,7 @@ class OperationsIT {
             // The open transaction keeps the drain waiting until the node is dead.
             producer.initTransactions();
             producer.beginTransaction();
-            Fill.get(producer.send(new ProducerRecord<>(name, 0, null, Fill.bytes("last"))));
+            Fill.get(producer.send(new ProducerRecord<>(name, Fill.bytes("last"))));
             cluster.mirror(name, source, List.of(name));
             cluster.makeCoordinator(name, VICTIM);
             CompletableFuture<Object> drain = CompletableFuture.supplyAsync(
