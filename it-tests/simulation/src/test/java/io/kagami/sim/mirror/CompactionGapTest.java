@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.world.Node;
 import java.util.List;
@@ -155,11 +156,14 @@ class CompactionGapTest extends PartitionScenarios {
         simulate(() -> {
             begin();
             ok(world.operator.pause("t0"));
-            assertThat(message(world.operator.recover("t0", Permit.RECOPY))).contains("resume it");
+            assertThat(world.operator.recover("t0", Permit.RECOPY).topics())
+                    .flatExtracting(TopicResult::causes)
+                    .containsExactly(StatusCode.TOPIC_PAUSED.of());
             assertThat(message(ok(world.operator.recover("t0")))).startsWith("the topic is paused and was not changed");
             ok(world.operator.resume("t0"));
-            assertThat(message(world.operator.start("t0", Permit.RECOPY)))
-                    .contains("--recover --mirror m --topics t0 --recopy");
+            assertThat(world.operator.start("t0", Permit.RECOPY).topics())
+                    .flatExtracting(TopicResult::causes)
+                    .containsExactly(StatusCode.ALREADY_MIRRORED.of("m", "t0"));
             assertGaps(0);
             ok(world.operator.stop("t0", Permit.FORCE));
             ok(world.operator.start("t0", Permit.RECOPY));
