@@ -45,6 +45,7 @@ final class OperationWait {
     private volatile Collection<Node> brokers = List.of();
     private volatile long deadlineMs;
     private volatile boolean seen;
+    private volatile boolean dryRun;
     /** Why the command's own response will not come; null while it may. */
     private volatile String lost;
 
@@ -68,6 +69,7 @@ final class OperationWait {
 
     /** Sends the command. */
     MirrorResponse run(Wire wire, PrivateApi api, MirrorTopicsRequest request, PrintWriter err) {
+        dryRun = request.options().contains("dry-run");
         inBackground("operation-request", () -> {
             brokers = wire.metadata(List.of()).nodes().values();
             try {
@@ -164,8 +166,11 @@ final class OperationWait {
     }
 
     private Refused unfinished(String cause) {
+        if (dryRun) {
+            return new Refused(cause + " A dry run changes nothing. Run it again.");
+        }
         return new Refused(cause
-                + " The command may or may not have been applied, and may still continue. Run it again, or get its result with: kagami mirrors --wait "
-                + id + " --mirror " + mirror);
+                + " The command may or may not have been applied, and may still continue. Run it again"
+                + (seen ? ", or get its result with: kagami mirrors --wait " + id + " --mirror " + mirror : "."));
     }
 }

@@ -22,7 +22,7 @@ final class UpgradeWait {
                 response.errorCode() == Errors.UNSUPPORTED_VERSION.code() && waitedMs < WAIT_MS;
                 waitedMs += RETRY_MS) {
             if (waitedMs == 0) {
-                err.println("Waiting up to an hour for the upgrade; Ctrl-C cancels the command: "
+                err.println("Waiting up to an hour for the upgrade; Ctrl-C ends the retries, but undoes nothing: "
                         + Printable.text(Wire.sentence(response.errorCode(), response.errorMessage())));
             }
             if (!Watch.rest(RETRY_MS) || !proceed.getAsBoolean()) {

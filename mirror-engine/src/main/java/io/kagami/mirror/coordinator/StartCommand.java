@@ -50,7 +50,8 @@ final class StartCommand implements Runnable, TopicStarter.Observer {
     }
 
     @Override
-    public void onTopicDone() {
+    public void onTopicDone(TopicResult result) {
+        operation.add(result);
         operation.advance(State.STARTING, ++done, total);
     }
 

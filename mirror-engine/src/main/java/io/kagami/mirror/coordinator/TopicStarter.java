@@ -24,7 +24,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -62,7 +62,7 @@ final class TopicStarter {
             return Optional.empty();
         }
 
-        default void onTopicDone() {}
+        default void onTopicDone(TopicResult result) {}
     }
 
     TopicStarter(
@@ -114,7 +114,7 @@ final class TopicStarter {
     /** The source topics that the words select. Words that select nothing are added to {@code refused}. */
     List<String> resolve(
             List<String> words, List<String> exclude, ClusterMetadata metadata, List<TopicResult> refused) {
-        Map<String, Boolean> names = new LinkedHashMap<>();
+        Set<String> names = new LinkedHashSet<>();
         TopicSelector taken = TopicSelection.selector(List.of(), exclude);
         for (String word : words) {
             boolean name = !word.equals(TopicSelector.ALL)
@@ -130,7 +130,7 @@ final class TopicStarter {
                         && !topic.internal()
                         && pattern.matches(topic.name())
                         && byPattern(topic.name())) {
-                    names.put(topic.name(), true);
+                    names.add(topic.name());
                     any = true;
                 }
             }
@@ -142,15 +142,11 @@ final class TopicStarter {
                                 + "skipped; to start a stopped topic, give its full name"));
             }
         }
-        return List.copyOf(names.keySet());
+        return List.copyOf(names);
     }
 
     private void startByName(
-            String name,
-            TopicSelector taken,
-            ClusterMetadata metadata,
-            Map<String, Boolean> names,
-            List<TopicResult> refused) {
+            String name, TopicSelector taken, ClusterMetadata metadata, Set<String> names, List<TopicResult> refused) {
         String rule = mirror.config().exclude().excludedBy(name);
         ClusterMetadata.Topic topic = metadata.topics().get(name);
         if (rule != null) {
@@ -165,7 +161,7 @@ final class TopicStarter {
                                     ? " Add ACLs that allow the mirror's principal READ and DESCRIBE_CONFIGS on it."
                                     : "")));
         } else if (taken.excludedBy(name) == null) {
-            names.put(name, true);
+            names.add(name);
         }
     }
 
@@ -323,7 +319,7 @@ final class TopicStarter {
                             ? result
                             : new TopicResult(result.topic(), (short) 0, notes));
             running--;
-            start.observer().onTopicDone();
+            start.observer().onTopicDone(results.get(results.size() - 1));
             if (results.size() == all) {
                 done.accept(results);
             } else {

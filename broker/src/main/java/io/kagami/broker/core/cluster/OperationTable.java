@@ -37,13 +37,15 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
         if (state.coordinatorTerm(record.mirror()) != record.term()) {
             return Refusal.of(Errors.NOT_COORDINATOR, "the mirror has a new coordinator");
         }
+        if (record.operation().hasEnded()) {
+            return null;
+        }
         List<StoredOperation> running = state.operations().of(record.mirror()).stream()
                 .filter(each -> !each.hasEnded())
                 .toList();
         ByteWriter out = new ByteWriter();
         running.forEach(each -> write(out, each));
-        return record.operation().hasEnded()
-                        || (running.size() < RUNNING_MAX && out.toBytes().length < RUNNING_BYTES_MAX)
+        return running.size() < RUNNING_MAX && out.toBytes().length < RUNNING_BYTES_MAX
                 ? null
                 : Refusal.of(
                         Errors.THROTTLING_QUOTA_EXCEEDED,

@@ -242,4 +242,20 @@ class OperationTest {
             assertThat(world.topic("new").desired()).isEqualTo(Desired.MIRRORING);
         });
     }
+
+    @Test
+    void aStartThatStallsReportsTheTopicsThatItHasFinished() {
+        mirroring(1, world -> {
+            world.source.create("new", 1);
+            coordinator(world).data().under("new-0").hang(call -> true);
+            world.operator.command(PrivateApi.START_MIRROR_TOPICS, request("a", "t0,new"));
+            world.run(MirrorOperation.IDLE_MS_MAX + 5_000);
+            coordinator(world).data().repair();
+
+            MirrorResponse result = awaitEnd(world, "a").result();
+
+            assertThat(result.errorCode()).isEqualTo(Errors.REQUEST_TIMED_OUT.code());
+            assertThat(result.topics()).contains(new TopicResult("t0", (short) 0, null));
+        });
+    }
 }

@@ -15,9 +15,10 @@ import io.kagami.protocol.MirrorOperation.State;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -36,7 +37,7 @@ public final class Operation {
     /** Its age when this coordinator resumed it, or -1 if it began here. */
     private final long resumedAtAgeMs;
 
-    private final List<TopicResult> results = new ArrayList<>();
+    private final Map<String, TopicResult> results = new TreeMap<>();
     private final List<String> warnings = new ArrayList<>();
     private final CompletableFuture<MirrorOperation> outcome = new CompletableFuture<>();
     private long index;
@@ -109,8 +110,9 @@ public final class Operation {
         return isDraining() ? 0 : clock.elapsedMs() - progressedAtMs;
     }
 
+    /** Replaces an earlier result for the same topic. */
     public void add(TopicResult result) {
-        results.add(result);
+        results.put(result.topic(), result);
     }
 
     public void warn(String warning) {
@@ -131,15 +133,14 @@ public final class Operation {
     }
 
     private void end(short errorCode, String errorMessage) {
-        int succeeded =
-                (int) results.stream().filter(topic -> topic.errorCode() == 0).count();
+        int succeeded = (int) results.values().stream()
+                .filter(topic -> topic.errorCode() == 0)
+                .count();
         State last = errorCode == 0 && succeeded == results.size() ? State.SUCCEEDED : State.FAILED;
         MirrorResponse result = new MirrorResponse(
                 errorCode,
                 errorMessage,
-                results.stream()
-                        .sorted(Comparator.comparing(TopicResult::topic))
-                        .toList(),
+                List.copyOf(results.values()),
                 List.copyOf(warnings),
                 request.isDryRun() ? null : request.id());
         outcome.complete(new MirrorOperation(

@@ -1,6 +1,7 @@
 package io.kagami.mirror.coordinator.operation;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -192,8 +193,12 @@ public final class Operations {
 
     /** Retries until the term ends. */
     private void storeEnd(Entry entry, MirrorOperation status) {
-        mirror.onLoop(store(StoredOperation.ended(status)), index -> report(entry, status), failure -> mirror.executor()
-                .after(RETRY_MS, () -> storeEnd(entry, status)));
+        mirror.onLoop(store(StoredOperation.ended(status)), index -> report(entry, status), failure -> {
+            if (!entry.reported().isDone()) {
+                log(status).addKeyValue("reason", Texts.reason(failure)).log("Cannot store the result yet");
+            }
+            mirror.executor().after(RETRY_MS, () -> storeEnd(entry, status));
+        });
     }
 
     private void report(Entry entry, MirrorOperation status) {
