@@ -81,6 +81,7 @@ final class LogCleaning {
                 onWriter(writer, () -> {
                     if (swap.valid()) {
                         cleanedTo = done.cleanedTo();
+                        log.publish();
                     }
                     return null;
                 });

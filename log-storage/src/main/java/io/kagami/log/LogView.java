@@ -68,6 +68,11 @@ public interface LogView {
         return Removals.NONE;
     }
 
+    /** The end of the last complete compaction, or -1. */
+    default long compactedTo() {
+        return -1;
+    }
+
     /** The digest of the record before the log start offset, if one was {@linkplain PartitionLog#keepDigest kept}. */
     default Optional<StartDigest> startDigest() {
         return Optional.empty();

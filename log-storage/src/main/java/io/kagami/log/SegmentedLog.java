@@ -714,7 +714,7 @@ final class SegmentedLog implements PartitionLog {
         return chain.release();
     }
 
-    private void publish() {
+    void publish() {
         view = new SegmentedView(
                 name,
                 chain.list(),
@@ -725,6 +725,7 @@ final class SegmentedLog implements PartitionLog {
                 producers.maxProducerId(),
                 chain.sizeInBytes(),
                 removals.current(),
+                cleaning.cleanedTo(),
                 digests.at(startOffset));
     }
 

@@ -1,5 +1,7 @@
 package io.kagami.log;
 
+import io.kagami.log.LogView.EpochEnd;
+import io.kagami.log.LogView.TimestampOffset;
 import io.kagami.log.clean.core.SegmentFacts;
 import io.kagami.log.core.EpochHistory;
 import io.kagami.log.core.ProducerTable.Aborted;
@@ -37,6 +39,7 @@ final class SegmentedView implements LogView {
     private final long maxProducerId;
     private final long sizeInBytes;
     private final Removals removals;
+    private final long compactedTo;
     private final Optional<StartDigest> startDigest;
 
     SegmentedView(
@@ -49,6 +52,7 @@ final class SegmentedView implements LogView {
             long maxProducerId,
             long sizeInBytes,
             Removals removals,
+            long compactedTo,
             Optional<StartDigest> startDigest) {
         this.name = name;
         this.segments = segments;
@@ -61,12 +65,18 @@ final class SegmentedView implements LogView {
         this.maxProducerId = maxProducerId;
         this.sizeInBytes = sizeInBytes;
         this.removals = removals;
+        this.compactedTo = compactedTo;
         this.startDigest = startDigest;
     }
 
     @Override
     public Optional<StartDigest> startDigest() {
         return startDigest;
+    }
+
+    @Override
+    public long compactedTo() {
+        return compactedTo;
     }
 
     @Override

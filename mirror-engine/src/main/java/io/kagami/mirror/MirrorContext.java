@@ -116,6 +116,10 @@ public sealed class MirrorContext permits LeaderContext {
                         config().discovery() != null && config().discovery().matches(topic));
     }
 
+    public boolean isRestoring(String topic) {
+        return cluster().topic(topic).filter(LocalTopic::isRestoring).isPresent();
+    }
+
     /** The offsets that the topic's start position has left out. */
     public LeftOut leftOut(MirrorPartition id) {
         return StartOffsets.of(cluster().configs(id.topic())).leftOut(id.partition());

@@ -6,7 +6,7 @@ import io.kagami.protocol.status.Notice;
 import java.util.HexFormat;
 
 /**
- * The state of a start, stop or drain.
+ * The state of a start, stop, drain or restore.
  *
  * @param done the topics that have completed the current state; at the end, those that have succeeded
  * @param idleMs since the last progress
@@ -30,6 +30,7 @@ public record MirrorOperation(
         START,
         STOP,
         DRAIN,
+        RESTORE,
         UNKNOWN
     }
 
@@ -44,6 +45,8 @@ public record MirrorOperation(
         SYNCING,
         /** Waits until the partitions are writable and the receipts are written. */
         STOPPING,
+        /** Waits until the topics have caught up, and their configs and group offsets are reset. */
+        RESTORING,
         SUCCEEDED,
         /** For at least one topic. */
         FAILED,
@@ -61,7 +64,8 @@ public record MirrorOperation(
                                 case STARTING -> this == CHECKING;
                                 case DRAINING -> this == CHECKING || this == SYNCING;
                                 case SYNCING -> this == DRAINING;
-                                case STOPPING -> this != STARTING;
+                                case STOPPING -> this != STARTING && this != RESTORING;
+                                case RESTORING -> this == STARTING;
                                 case SUCCEEDED, FAILED -> true;
                                 case CHECKING, UNKNOWN -> false;
                             });

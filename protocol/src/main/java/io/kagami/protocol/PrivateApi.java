@@ -64,7 +64,8 @@ public enum PrivateApi {
     VERIFY_MIRROR_RECORDS(10020, 0, VerifyMirrorRecordsRequest.class, VerifyMirrorRecordsResponse.class),
     /** From a broker without a controller listener, to the controller listener of another node. */
     POLL_NODE_MESSAGES(10021, 0, PollNodeMessagesRequest.class, PollNodeMessagesResponse.class),
-    DESCRIBE_MIRROR_OPERATIONS(10022, 0, DescribeMirrorOperationsRequest.class, DescribeMirrorOperationsResponse.class);
+    DESCRIBE_MIRROR_OPERATIONS(10022, 0, DescribeMirrorOperationsRequest.class, DescribeMirrorOperationsResponse.class),
+    RESTORE_MIRROR_TOPICS(10023, 0, MirrorTopicsRequest.class, MirrorResponse.class);
 
     private static final PrivateApi[] VALUES = values();
 
@@ -109,5 +110,10 @@ public enum PrivateApi {
     public static PrivateApi find(short key) {
         int at = key - CREATE_CLUSTER_MIRROR.key;
         return at >= 0 && at < VALUES.length ? VALUES[at] : null;
+    }
+
+    /** Whether the response waits for a {@link MirrorOperation}. */
+    public static boolean isOperation(short key) {
+        return key == START_MIRROR_TOPICS.key || key == STOP_MIRROR_TOPICS.key || key == RESTORE_MIRROR_TOPICS.key;
     }
 }

@@ -28,6 +28,10 @@ import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopic;
+import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -160,6 +164,47 @@ public final class CoordinatorGroups {
             applied.add(new At(topic.name(), row.partitionIndex()));
         }));
         return applied;
+    }
+
+    /** As {@link #commit}. */
+    public CompletionStage<Set<At>> delete(
+            int shardId, String group, Map<At, Change> changes, BiPredicate<At, Change> current) {
+        return on(
+                        shardId,
+                        host -> host.change(
+                                OffsetDeleteResponseData.class,
+                                (shard, token, now) -> shard.onDeleteOffsets(
+                                        token,
+                                        deletion(group, changes, current, standing(shard, group, changes.keySet())),
+                                        now)))
+                .thenApply(CoordinatorGroups::deleted);
+    }
+
+    private static OffsetDeleteRequestData deletion(
+            String group, Map<At, Change> changes, BiPredicate<At, Change> current, Standing now) {
+        Map<String, OffsetDeleteRequestTopic> topics = new TreeMap<>();
+        changes.forEach((at, change) -> {
+            if (change.appliesTo(now, at) && current.test(at, change)) {
+                topics.computeIfAbsent(at.topic(), name -> new OffsetDeleteRequestTopic().setName(name))
+                        .partitions()
+                        .add(new OffsetDeleteRequestPartition().setPartitionIndex(at.partition()));
+            }
+        });
+        OffsetDeleteRequestData request = new OffsetDeleteRequestData().setGroupId(group);
+        request.topics().addAll(topics.values());
+        return request;
+    }
+
+    private static Set<At> deleted(OffsetDeleteResponseData reply) {
+        if (reply.errorCode() != 0) {
+            throw new Refused(
+                    reply.errorCode(), Errors.forCode(reply.errorCode()).name());
+        }
+        return reply.topics().stream()
+                .flatMap(topic -> topic.partitions().stream()
+                        .filter(row -> row.errorCode() == 0)
+                        .map(row -> new At(topic.name(), row.partitionIndex())))
+                .collect(Collectors.toSet());
     }
 
     public CompletionStage<List<Rewound>> rewind(int shardId, At at, long toOffset, int leaderEpoch) {

@@ -302,9 +302,9 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
             if (throttleTimer != null || deferred != null) {
                 return;
             }
-            // A drain may take longer than the idle time; its own timeout bounds it.
+            // An operation may take longer than the idle time; it ends when it makes no progress.
             if (!outstanding.isEmpty()
-                    && outstanding.peek().request.api().key() == PrivateApi.STOP_MIRROR_TOPICS.key()) {
+                    && PrivateApi.isOperation(outstanding.peek().request.api().key())) {
                 return;
             }
             LOG.debug("closing {}: no traffic for the idle time", session);

@@ -52,6 +52,7 @@ public final class Alignment {
     private final TruncationPlanner planner;
 
     private final TruncationGuard guard;
+    private final RecopyCheck recopyCheck;
 
     private enum Trigger {
         /** The partition is in LOG_ALIGNMENT or ULE_RECOVERY. */
@@ -76,6 +77,7 @@ public final class Alignment {
         this.truncator = new LogTruncator(mirror);
 
         this.guard = new TruncationGuard(source);
+        this.recopyCheck = new RecopyCheck(mirror, source, retention);
         this.planner = new TruncationPlanner(mirror, source, truncator, guard, retention);
     }
 
@@ -101,7 +103,8 @@ public final class Alignment {
             Set<Permit> permits,
             List<KnownCommon.Memory> sourceMemory,
             Consumer<TruncationPreview> then) {
-        new ExistingLogCheck(mirror, source, divergence, topic, permits, then).check(partitions, sourceMemory);
+        new ExistingLogCheck(mirror, source, divergence, recopyCheck, topic, permits, then)
+                .check(partitions, sourceMemory);
     }
 
     /** The action of ULE_RECOVERY. */
@@ -169,7 +172,7 @@ public final class Alignment {
             mirror.executor().after(LOCAL_WAIT_MS, () -> attempt(run, attempt));
         } else if (part.fetch().phase() == Phase.ULE_RECOVERY) {
             findDivergence(run, Long.MAX_VALUE, attempt, (at, common) -> recover(run, at, common));
-        } else if (permitted(part, Permit.RECOPY) && needsReset(part, local.get())) {
+        } else if (planner.permitted(part, Permit.RECOPY) && needsReset(part, local.get())) {
             recopy(run, attempt);
         } else if (awaitsStartOffset(part, local.get())) {
             // The comparison that follows finds a retention gap if the source has passed the start offset by now.
@@ -197,7 +200,7 @@ public final class Alignment {
     private boolean awaitsStartOffset(PartitionAlignment part, Position at) {
         return at.endOffset() == 0
                 && Lifecycle.firstAlignment(part.owner().state())
-                && !permitted(part, Permit.RECOPY)
+                && !planner.permitted(part, Permit.RECOPY)
                 && !truncator.wasTruncated(part)
                 && !mirror.leftOut(part.id()).isEmpty();
     }
@@ -402,7 +405,7 @@ public final class Alignment {
 
     private void onDiverged(Run run, Position at, Found.Point common, String how) {
         PartitionAlignment part = run.part();
-        if (follows(part) || permitted(part, Permit.TRUNCATE_LOCAL)) {
+        if (follows(part) || planner.permitted(part, Permit.TRUNCATE_LOCAL)) {
             planner.truncateTail(part, run.current(), at, common, false, () -> attempt(run, 1));
         } else {
             refuse(run, at, common.end(), how);
@@ -482,24 +485,57 @@ public final class Alignment {
                     source,
                     part.id(),
                     response.memory(part.id().topicId(), part.id().partition()));
-            if (local.get().isEmpty()) {
-                firstOfEmpty(run, bound.map(LastPosition::endOffset).orElse(0L), attempt);
-                return;
+            if (bound.isPresent() && mirror.isRestoring(part.id().topic())) {
+                restore(run, bound.get(), attempt);
+            } else {
+                first(run, local.get(), bound, attempt);
             }
-            bound.ifPresent(stop -> part.fetch().onEarlierStop(stop.stoppedAtMs()));
-            long limit = bound.map(LastPosition::endOffset).orElse(local.get().startOffset());
-            findDivergence(run, limit, attempt, (at, found) -> {
-                if (bound.isPresent() && found.end() < at.endOffset() && !permitted(part, Permit.TRUNCATE_LOCAL)) {
-                    ExistingLogCheck.onlyMarks(mirror, part.id(), at, found, bound.get(), only -> {
-                        if (run.current().getAsBoolean()) {
-                            judgeFirst(run, at, found, true, only);
-                        }
-                    });
-                } else {
-                    judgeFirst(run, at, found, bound.isPresent(), false);
-                }
-            });
         }
+    }
+
+    /** Decides on a recopy before the tail is truncated, because the tail is the evidence. */
+    private void restore(Run run, LastPosition stop, int attempt) {
+        PartitionAlignment part = run.part();
+        findDivergence(
+                run,
+                stop.endOffset(),
+                attempt,
+                (at, common) -> recopyCheck.run(
+                        new RecopyCheck.Log(part.id(), part.fetch().sourceKey().topicId(), at, common, stop),
+                        reason -> {
+                            if (run.current().getAsBoolean()) {
+                                reason.ifPresentOrElse(
+                                        why -> planner.restoreAll(
+                                                part, run.current(), at, common, why.text(), () -> attempt(run, 1)),
+                                        () -> first(run, at, Optional.of(stop), attempt));
+                            }
+                        },
+                        problem -> {
+                            if (run.current().getAsBoolean()) {
+                                retry(run, problem, attempt);
+                            }
+                        }));
+    }
+
+    private void first(Run run, Position log, Optional<LastPosition> bound, int attempt) {
+        PartitionAlignment part = run.part();
+        if (log.isEmpty()) {
+            firstOfEmpty(run, bound.map(LastPosition::endOffset).orElse(0L), attempt);
+            return;
+        }
+        bound.ifPresent(stop -> part.fetch().onEarlierStop(stop.stoppedAtMs()));
+        long limit = bound.map(LastPosition::endOffset).orElse(log.startOffset());
+        findDivergence(run, limit, attempt, (at, found) -> {
+            if (bound.isPresent() && found.end() < at.endOffset()) {
+                ExistingLogCheck.onlyMarks(mirror, part.id(), at, found, bound.get(), only -> {
+                    if (run.current().getAsBoolean()) {
+                        judgeFirst(run, at, found, true, only);
+                    }
+                });
+            } else {
+                judgeFirst(run, at, found, bound.isPresent(), false);
+            }
+        });
     }
 
     /** An empty log may end above its last mirrored offset. Moving it back removes no record, and so needs no permit. */
@@ -519,12 +555,12 @@ public final class Alignment {
         long common = found.end();
         boolean gap = bounded && part.fetch().sourceStart() > at.endOffset();
         long from = gap ? at.startOffset() : Math.max(at.startOffset(), common);
-        if (!bounded && !permitted(part, Permit.FROM_SCRATCH)) {
+        if (!bounded && !planner.permitted(part, Permit.FROM_SCRATCH)) {
             refuse(part, StatusCode.NO_ALIGNMENT_POSITION, at.startOffset(), at.endOffset());
         } else if (bounded
                 && from < at.endOffset()
                 && !(onlyMarks && !gap)
-                && !permitted(part, Permit.TRUNCATE_LOCAL)) {
+                && !planner.permitted(part, Permit.TRUNCATE_LOCAL)) {
             refuse(part, StatusCode.LOCAL_RECORDS, from, at.endOffset());
         } else if (gap && common >= at.endOffset()) {
             planner.gap(part, run.current(), at, at.endOffset(), part.fetch().sourceStart(), () -> restarted(run));
@@ -540,14 +576,6 @@ public final class Alignment {
     private boolean follows(PartitionAlignment part) {
         return ConfigRules.followsUncleanElection(
                 mirror.cluster().configs(part.id().topic()));
-    }
-
-    /** A permit applies only to the alignment that its command started, not to later ones caused by errors. */
-    private boolean permitted(PartitionAlignment part, Permit permit) {
-        Optional<LocalTopic> topic = mirror.cluster().topic(part.id().topic());
-        return Lifecycle.onCommand(part.owner().state())
-                && topic.isPresent()
-                && topic.get().permits().contains(permit);
     }
 
     /** Moves an empty log to an offset, after confirming the source's identity. */

@@ -24,6 +24,7 @@ final class ExistingLogCheck {
     private final LeaderContext mirror;
     private final SourceCluster source;
     private final DivergenceFinder divergence;
+    private final RecopyCheck recopyCheck;
     private final LocalTopic topic;
     private final Set<Permit> permits;
     private final Consumer<TruncationPreview> done;
@@ -31,18 +32,21 @@ final class ExistingLogCheck {
     private final List<Range> diverged = new ArrayList<>();
     private final List<Range> unrelated = new ArrayList<>();
     private final List<Range> permitted = new ArrayList<>();
+    private final List<TruncationPreview.Recopy> recopies = new ArrayList<>();
     private int open;
 
     ExistingLogCheck(
             LeaderContext mirror,
             SourceCluster source,
             DivergenceFinder divergence,
+            RecopyCheck recopyCheck,
             LocalTopic topic,
             Set<Permit> permits,
             Consumer<TruncationPreview> done) {
         this.mirror = mirror;
         this.source = source;
         this.divergence = divergence;
+        this.recopyCheck = recopyCheck;
         this.topic = topic;
         this.permits = permits;
         this.done = done;
@@ -56,7 +60,7 @@ final class ExistingLogCheck {
             if (at.isEmpty()) {
                 problems.add("the destination log of partition " + p + " is not open");
                 finishedOne();
-            } else if (at.get().startOffset() == at.get().endOffset()) {
+            } else if (at.get().endOffset() == 0 || (at.get().isEmpty() && !restores())) {
                 finishedOne();
             } else {
                 check(id, at.get(), bound(mirror, source, id, sourceMemory.get(p)));
@@ -72,7 +76,7 @@ final class ExistingLogCheck {
 
     private void check(MirrorPartition id, Position at, Optional<LastPosition> bound) {
         if (bound.isEmpty()) {
-            if (permits.contains(Permit.FROM_SCRATCH)) {
+            if (restores() || permits.contains(Permit.FROM_SCRATCH)) {
                 permitted.add(new Range(id.partition(), at.startOffset(), at.endOffset(), ""));
                 finishedOne();
             } else {
@@ -82,6 +86,7 @@ final class ExistingLogCheck {
         }
         divergence.find(id, at, bound.get().endOffset(), found -> {
             if (found instanceof Found.Point point) {
+                checkRecopy(new RecopyCheck.Log(id, topic.sourceTopicId(), at, point, bound.get()));
                 boolean gap = point.sourceStart() > at.endOffset();
                 long from = gap ? at.startOffset() : Math.max(at.startOffset(), point.end());
                 if (from < at.endOffset() && !permits.contains(Permit.TRUNCATE_LOCAL)) {
@@ -127,10 +132,33 @@ final class ExistingLogCheck {
                 failure -> then.accept(false));
     }
 
+    private boolean restores() {
+        return permits.contains(Permit.RESTORE);
+    }
+
+    /** A topic that was never mirrored here has no failover to undo. */
+    private void checkRecopy(RecopyCheck.Log log) {
+        if (topic.mirror() == null) {
+            return;
+        }
+        open++;
+        recopyCheck.run(
+                log,
+                reason -> {
+                    reason.ifPresent(why ->
+                            recopies.add(new TruncationPreview.Recopy(log.id().partition(), why)));
+                    finishedOne();
+                },
+                problem -> {
+                    problems.add("partition " + log.id().partition() + ": " + problem);
+                    finishedOne();
+                });
+    }
+
     private void addDivergedRange(MirrorPartition id, Position at, long from, LastPosition bound) {
         String last = ", last mirrored position " + bound.endOffset() + " at the failover of "
                 + Instant.ofEpochMilli(bound.stoppedAtMs());
-        addRange(diverged, id, at, from, last);
+        addRange(restores() ? permitted : diverged, id, at, from, restores() ? "" : last);
     }
 
     /** Adds the range from {@code from} to the log end, with its timestamps if they are available. */
@@ -153,7 +181,7 @@ final class ExistingLogCheck {
 
     private void finishedOne() {
         if (--open == 0) {
-            done.accept(new TruncationPreview(problems, diverged, unrelated, permitted));
+            done.accept(new TruncationPreview(problems, diverged, unrelated, permitted, recopies));
         }
     }
 }

@@ -103,9 +103,7 @@ final class LogTruncator {
         }
         Position at = local.get();
         int electedEpoch = mirror.leadership().electedEpoch(part.id());
-        CompletionStage<LedgerEntry> before = rewind(part, plan)
-                .thenCompose(groups -> salvage(part, plan, at))
-                .thenCompose(salvaged -> mirror.ledger().add(entry(part, plan, at, salvaged)));
+        CompletionStage<LedgerEntry> before = rewind(part, plan).thenCompose(groups -> save(part, plan, at));
         mirror.onLoop(
                 before,
                 entry -> {
@@ -128,6 +126,11 @@ final class LogTruncator {
                     }
                 },
                 abandon);
+    }
+
+    /** Writes the salvage file and the ledger entry. */
+    CompletionStage<LedgerEntry> save(PartitionAlignment part, Plan plan, Position at) {
+        return salvage(part, plan, at).thenCompose(salvaged -> mirror.ledger().add(entry(part, plan, at, salvaged)));
     }
 
     /** Retracts the entry of a cancelled truncation. A retention gap is a loss in any case, and a repeated run may follow a completed truncation. */

@@ -8,6 +8,7 @@ import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -114,7 +115,8 @@ final class TruncationPlanner {
             Runnable then) {
         String why = onlyControlRecords
                 ? "removed the control records of a stop, to resume mirroring; no application record was removed"
-                : "truncated to the last offset in common with the source, to resume mirroring";
+                : "truncated to the last offset in common with the source, to "
+                        + (mirror.isRestoring(part.id().topic()) ? "undo a failover" : "resume mirroring");
         LogTruncator.Plan plan = tail(Kind.FAILBACK_CUT, command(part), at, common.end(), why, false);
         runTail(part, current, plan, common, then);
     }
@@ -153,11 +155,55 @@ final class TruncationPlanner {
                 missing - 1,
                 upTo(command(part), missing),
                 part.fetch().sourceStart(),
-                "truncated the whole log to mirror it again from the source",
+                "recopy: truncated the whole log to mirror it again from the source",
                 false);
         run(part, current, plan, () -> {
             part.fetch().onLogEmptied();
             then.run();
+        });
+    }
+
+    /** Empties the log for a restore. The offsets below the common point get the same records again, so groups are rewound only to that point. */
+    void restoreAll(
+            PartitionAlignment part,
+            BooleanSupplier current,
+            Position at,
+            Found.Point common,
+            String reason,
+            Runnable then) {
+        long first = RecopyCheck.firstOffset(mirror, part.id(), common);
+        long from = Math.min(first, at.startOffset());
+        long mark = upTo(command(part), at.endOffset());
+        LogTruncator.Plan plan = new LogTruncator.Plan(
+                Kind.FAILBACK_CUT,
+                from,
+                first,
+                from,
+                at.endOffset() - 1,
+                mark,
+                common.end(),
+                "recopy: truncated the whole log to undo a failover, because " + reason,
+                false);
+        Runnable empty = () -> runTail(part, current, plan, common, () -> {
+            part.fetch().onLogEmptied();
+            then.run();
+        });
+        if (!mirror.config().salvage() || common.end() <= at.startOffset() || common.end() >= at.endOffset()) {
+            empty.run();
+            return;
+        }
+        // After a false alarm, these records are produced to the source, and the mirrored ones must not be.
+        LogTruncator.Plan written = tail(
+                Kind.FAILBACK_CUT,
+                ~command(part),
+                at,
+                common.end(),
+                "saved what was written since the failover in a file of its own, before a recopy",
+                false);
+        mirror.onLoop(truncator.save(part, written, at), saved -> empty.run(), failure -> {
+            if (current.getAsBoolean()) {
+                fail(part, failure);
+            }
         });
     }
 
@@ -192,7 +238,7 @@ final class TruncationPlanner {
             return;
         }
         Runnable restart = () -> restart(part, current, at, firstMissing, sourceStart, gap, then);
-        if (at.isEmpty() || mayTruncate(part)) {
+        if (at.isEmpty() || permitted(part, Permit.TRUNCATE_LOCAL)) {
             restart.run();
             return;
         }
@@ -217,12 +263,14 @@ final class TruncationPlanner {
         });
     }
 
-    private boolean mayTruncate(PartitionAlignment part) {
-        return Lifecycle.onCommand(part.owner().state())
-                && mirror.cluster()
-                        .topic(part.id().topic())
-                        .filter(topic -> topic.permits().contains(Permit.TRUNCATE_LOCAL))
-                        .isPresent();
+    /** A permit applies only to the alignment that its command started, not to later ones caused by errors. A restore may truncate in its first. */
+    boolean permitted(PartitionAlignment part, Permit permit) {
+        PartitionState state = part.owner().state();
+        return mirror.cluster()
+                .topic(part.id().topic())
+                .filter(topic -> (Lifecycle.onCommand(state) && topic.permits().contains(permit))
+                        || (Lifecycle.firstAlignment(state) && topic.isRestoring() && permit != Permit.RECOPY))
+                .isPresent();
     }
 
     private Notice kept(PartitionAlignment part, Position at, long first, long last, RetentionCheck.Verdict verdict) {
@@ -306,12 +354,14 @@ final class TruncationPlanner {
     }
 
     private void run(PartitionAlignment part, BooleanSupplier current, LogTruncator.Plan plan, Runnable then) {
-        Consumer<Throwable> broken = failure -> {
-            Notice cause = StatusCode.TRUNCATION_FAILED.of(Texts.reason(failure));
-            boolean storage = Causes.of(failure) instanceof StorageFault || MirrorPeers.awaitsUpgrade(failure);
-            part.owner().failed(storage ? Failure.storage(cause) : Failure.realign(cause));
-        };
+        Consumer<Throwable> broken = failure -> fail(part, failure);
         guard.check(part, current, () -> truncator.run(part, plan, current, then, broken), why -> part.owner()
                 .failed(why));
+    }
+
+    private static void fail(PartitionAlignment part, Throwable failure) {
+        Notice cause = StatusCode.TRUNCATION_FAILED.of(Texts.reason(failure));
+        boolean storage = Causes.of(failure) instanceof StorageFault || MirrorPeers.awaitsUpgrade(failure);
+        part.owner().failed(storage ? Failure.storage(cause) : Failure.realign(cause));
     }
 }

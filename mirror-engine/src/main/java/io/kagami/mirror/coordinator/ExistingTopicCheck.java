@@ -80,7 +80,7 @@ final class ExistingTopicCheck {
                 done.accept(TopicResult.of(
                         topic.name(), Errors.INVALID_REQUEST, loop.get().cause()));
             } else if (permits.contains(Permit.RECOPY)) {
-                adopt(List.of()); // a recopy permits truncating everything
+                adopt(TruncationPreview.NOTHING); // a recopy permits truncating everything
             } else {
                 List<KnownCommon.Memory> memory = IntStream.range(0, destination.partitions())
                         .mapToObj(partition -> response.memory(destination.topicId(), partition))
@@ -113,22 +113,61 @@ final class ExistingTopicCheck {
             causes.add(StatusCode.START_NOT_COMPARED.of(String.join("; ", preview.problems())));
         }
         if (causes.isEmpty()) {
-            adopt(preview.permitted());
+            adopt(preview);
         } else {
             done.accept(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, causes.toArray(Notice[]::new)));
         }
     }
 
-    private void adopt(List<Range> permitted) {
+    /** What a restore does to the records, or what a start leaves different. */
+    private List<Notice> notices(TruncationPreview preview) {
+        boolean restores = permits.contains(Permit.RESTORE);
+        List<Notice> notices = new ArrayList<>();
+        long offsets = preview.permitted().stream()
+                .mapToLong(each -> each.end() - each.from())
+                .sum();
+        if (restores && offsets > 0) {
+            List<String> ranges = preview.permitted().stream()
+                    .sorted(Comparator.comparingInt(Range::partition))
+                    .map(each -> "[" + each.from() + ", " + each.end() + ") of partition " + each.partition())
+                    .toList();
+            notices.add(StatusCode.RESTORE_TRUNCATES.of(
+                    offsets,
+                    mirror.config().salvage() ? "salvaged and truncated" : "truncated without salvage",
+                    Texts.some(ranges)));
+        }
+        for (TruncationPreview.RecopyReason reason : TruncationPreview.RecopyReason.values()) {
+            String partitions = Texts.some(preview.recopies().stream()
+                    .filter(each -> each.reason() == reason)
+                    .map(TruncationPreview.Recopy::partition)
+                    .sorted()
+                    .map(Object::toString)
+                    .toList());
+            if (!partitions.isEmpty()) {
+                notices.add(
+                        restores
+                                ? StatusCode.RESTORE_RECOPIES.of(partitions, reason.text())
+                                : StatusCode.START_KEEPS_GAPS.of(
+                                        partitions, reason.text(), mirror.name(), topic.name()));
+            }
+        }
+        return notices;
+    }
+
+    private void adopt(TruncationPreview preview) {
+        List<Range> permitted = preview.permitted();
+        Consumer<TopicResult> report = result -> done.accept(TopicResults.plus(result, notices(preview)));
         if (permits.contains(Permit.DRY_RUN)) {
             String loss = permits.contains(Permit.RECOPY)
                     ? "all its records would be truncated and copied again"
                     : permitted.isEmpty() ? "no record would be truncated" : describe(permitted, "would be truncated");
-            done.accept(new TopicResult(topic.name(), (short) 0, "the existing topic would become read-only; " + loss));
+            report.accept(
+                    new TopicResult(topic.name(), (short) 0, "the existing topic would become read-only; " + loss));
             return;
         }
         acls.afterRound(
-                List.of(topic.name()), synced -> TopicLock.startWith(synced, mirror, topic.name(), done, this::store));
+                List.of(topic.name()),
+                synced -> TopicLock.startWith(synced, mirror, topic.name(), report, this::store));
     }
 
     private void store(Consumer<TopicResult> then) {

@@ -51,6 +51,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     private final MirrorCommands commands;
     private final Descriptions descriptions;
     private final Operations operations;
+    private final Restores restores;
 
     public MirrorCoordinator(
             int term, MirrorContext mirror, SourceCluster source, MirrorPeers peers, ConfigSync configs) {
@@ -64,6 +65,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.receipts = new Receipts(mirror, source, leaders, syncs, this::onReceipt);
         this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, receipts);
         this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs);
+        this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
         this.operations = new Operations(mirror, term, this::command);
         this.descriptions = new Descriptions(mirror, source);
     }
@@ -72,6 +74,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         discovery.run();
         receipts.poll();
         syncs.begin();
+        restores.wake();
         operations.resume();
     }
 
@@ -87,7 +90,8 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     private Runnable command(Operation operation) {
         return switch (operation.request().kind()) {
-            case START -> new StartCommand(mirror, leaders, starter, operation);
+            case START -> new StartCommand(mirror, leaders, starter, syncs.failoverChanges(), operation);
+            case RESTORE -> new RestoreCommand(mirror, starter, syncs.failoverChanges(), restores, operation);
             case STOP, DRAIN -> stops.command(operation);
             case UNKNOWN ->
                 throw new Refused(
@@ -191,6 +195,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<Void> mirroringStarted() {
+        restores.wake();
         return Stages.after(syncs::mirroring);
     }
 

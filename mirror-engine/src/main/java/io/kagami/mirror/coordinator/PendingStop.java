@@ -62,8 +62,11 @@ final class PendingStop {
         TopicSelection selection = selection();
         selection.refused().forEach(this::add);
         for (StoredOperation other : mirror.cluster().operations(mirror.name())) {
-            if (request.hasPatterns() && !other.hasEnded() && other.status().kind() == MirrorOperation.Kind.START) {
-                warn("start " + other.status().id()
+            if (request.hasPatterns()
+                    && !other.hasEnded()
+                    && (other.status().kind() == MirrorOperation.Kind.START
+                            || other.status().kind() == MirrorOperation.Kind.RESTORE)) {
+                warn("operation " + other.status().id()
                         + " was still running and may add topics; repeat this command after it");
             }
         }
@@ -137,6 +140,9 @@ final class PendingStop {
         if (!unknown.isEmpty()) {
             return StatusCode.STOP_OF_UNKNOWN.of(Texts.some(unknown));
         }
+        if (topic.isRestoring()) {
+            return StatusCode.RESTORE_PENDING.of();
+        }
         if (topic.isRecopying()
                 && statuses.of(topic.name()).stream()
                         .anyMatch(part -> part.fetch().caughtUpAtMs() < 0 && !Lifecycle.isRecopied(part.state()))) {
@@ -158,6 +164,9 @@ final class PendingStop {
     private static Notice drainRefusal(LocalTopic topic, StatusSnapshot statuses) {
         if (topic.desired() == Desired.PAUSED) {
             return StatusCode.DRAIN_OF_PAUSED.of();
+        }
+        if (topic.isRestoring()) {
+            return StatusCode.RESTORE_PENDING.of();
         }
         List<String> failed = statuses.of(topic.name()).stream()
                 .filter(part -> part.phase() == Phase.FAILED && part.state().retryAttempt() < 0)

@@ -1,6 +1,7 @@
 package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Phase;
@@ -9,26 +10,37 @@ import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.sync.FailoverChanges;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation.State;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /** Runs one start operation. Used on the mirror's loop only. */
 final class StartCommand implements Runnable, TopicStarter.Observer {
     private final MirrorContext mirror;
     private final PartitionLeaders leaders;
     private final TopicStarter starter;
+    private final FailoverChanges changes;
     private final Operation operation;
     private int done;
     private int total;
 
     /** @throws Refused if a pattern is invalid */
-    StartCommand(MirrorContext mirror, PartitionLeaders leaders, TopicStarter starter, Operation operation) {
+    StartCommand(
+            MirrorContext mirror,
+            PartitionLeaders leaders,
+            TopicStarter starter,
+            FailoverChanges changes,
+            Operation operation) {
         this.mirror = mirror;
         this.leaders = leaders;
         this.starter = starter;
+        this.changes = changes;
         this.operation = operation;
         TopicRequest selection = operation.request().selection();
         TopicSelection.selector(
@@ -40,7 +52,12 @@ final class StartCommand implements Runnable, TopicStarter.Observer {
 
     @Override
     public void run() {
-        starter.start(operation.request().selection(), this, this::finish, operation::fail);
+        Set<String> stopped = mirror.cluster().topicsOf(mirror.name()).stream()
+                .filter(topic -> topic.desired() == Desired.STOPPED)
+                .map(LocalTopic::name)
+                .collect(Collectors.toSet());
+        starter.start(
+                operation.request().selection(), this, results -> addDifferences(results, stopped), operation::fail);
     }
 
     @Override
@@ -72,6 +89,35 @@ final class StartCommand implements Runnable, TopicStarter.Observer {
                 && topic.desired() == Desired.MIRRORING
                 && mirror.name().equals(topic.mirror());
         return startedByPredecessor ? Optional.of(TopicResults.ok(name)) : Optional.empty();
+    }
+
+    /** Unlike a restore, a start keeps some of what applications did after the failover. */
+    private void addDifferences(List<TopicResult> results, Set<String> stopped) {
+        changes.groups(
+                results.stream()
+                        .filter(result -> result.errorCode() == 0)
+                        .map(TopicResult::topic)
+                        .filter(stopped::contains)
+                        .toList(),
+                byTopic -> finish(results.stream()
+                        .map(result -> withDifferences(result, byTopic.get(result.topic())))
+                        .toList()),
+                failure -> {
+                    operation.warn("offsets from after the failover may remain; the groups cannot be read: "
+                            + Texts.reason(failure));
+                    finish(results);
+                });
+    }
+
+    private TopicResult withDifferences(TopicResult result, FailoverChanges.Groups groups) {
+        if (groups == null) {
+            return result;
+        }
+        Set<String> kept = new TreeSet<>(groups.moved());
+        kept.addAll(groups.destinationOnly());
+        return TopicResults.plus(
+                TopicResults.plus(result, TopicResults.naming(StatusCode.START_KEEPS_OFFSETS, kept)),
+                TopicResults.naming(StatusCode.START_KEEPS_CONFIGS, changes.configs(result.topic(), false)));
     }
 
     private void finish(List<TopicResult> results) {

@@ -4,9 +4,12 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.util.Collection;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** The common results of a command for one topic. */
 final class TopicResults {
@@ -26,5 +29,23 @@ final class TopicResults {
 
     static TopicResult superseded(String topic) {
         return invalidState(topic, StatusCode.SUPERSEDED.of());
+    }
+
+    /** Adds notices to a success. */
+    static TopicResult plus(TopicResult result, List<Notice> notices) {
+        if (result.errorCode() != 0 || notices.isEmpty()) {
+            return result;
+        }
+        String before = result.errorMessage() == null ? "" : result.errorMessage() + "; ";
+        return new TopicResult(
+                result.topic(),
+                (short) 0,
+                before + Notice.join(notices),
+                Stream.concat(result.causes().stream(), notices.stream()).toList());
+    }
+
+    /** A notice whose one value lists the items, or none if there are no items. */
+    static List<Notice> naming(StatusCode code, Collection<String> items) {
+        return items.isEmpty() ? List.of() : List.of(code.of(Texts.named(items, Printable::of)));
     }
 }

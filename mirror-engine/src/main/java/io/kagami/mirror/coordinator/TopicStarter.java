@@ -111,6 +111,35 @@ final class TopicStarter {
                 failed);
     }
 
+    /** As {@link #start}, but no name is taken for a pattern. */
+    void startNamed(
+            List<String> topics,
+            Set<Permit> permits,
+            Observer observer,
+            Consumer<List<TopicResult>> done,
+            Consumer<Throwable> failed) {
+        if (topics.isEmpty()) {
+            done.accept(List.of());
+            return;
+        }
+        source.metadata(
+                topics,
+                metadata -> {
+                    List<TopicResult> refused = new ArrayList<>();
+                    Set<String> names = new LinkedHashSet<>();
+                    TopicSelector any = TopicSelector.of(List.of(), List.of());
+                    topics.forEach(topic -> startByName(topic, any, metadata, names, refused));
+                    startAll(
+                            List.copyOf(names),
+                            metadata,
+                            permits,
+                            observer,
+                            results -> done.accept(Stream.concat(results.stream(), refused.stream())
+                                    .toList()));
+                },
+                failed);
+    }
+
     /** The source topics that the words select. Words that select nothing are added to {@code refused}. */
     List<String> resolve(
             List<String> words, List<String> exclude, ClusterMetadata metadata, List<TopicResult> refused) {
@@ -317,7 +346,7 @@ final class TopicStarter {
             results.add(
                     result.errorCode() != 0 || notes.isEmpty()
                             ? result
-                            : new TopicResult(result.topic(), (short) 0, notes));
+                            : new TopicResult(result.topic(), (short) 0, notes, result.causes()));
             running--;
             start.observer().onTopicDone(results.get(results.size() - 1));
             if (results.size() == all) {

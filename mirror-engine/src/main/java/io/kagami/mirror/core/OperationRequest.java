@@ -3,7 +3,7 @@ package io.kagami.mirror.core;
 import io.kagami.protocol.MirrorOperation;
 
 /**
- * A start, stop or drain. A repeated request finds the operation of the first by its id.
+ * A start, stop, drain or restore. A repeated request finds the operation of the first by its id.
  *
  * @param timeoutMs how long a drain waits
  */

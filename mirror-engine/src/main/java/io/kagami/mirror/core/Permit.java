@@ -16,6 +16,8 @@ public enum Permit {
     ACCEPT_CONFIG("accept-config"),
     /** Marks the desired-state record of a recover request, which each partition applies once. It is not a command option. */
     RECOVER("recover"),
+    /** Marks a topic from the start of a restore to its end, also through a pause or a recover. It is not a command option. */
+    RESTORE("restore"),
     /** Report what the command would do and change nothing. It is never stored. */
     DRY_RUN("dry-run");
 

@@ -49,7 +49,7 @@ public record StopRequest(List<String> topics, List<String> exclude, Set<Permit>
                         .findFirst();
                 if (spared.isPresent()) {
                     return Optional.of("--exclude " + pattern + " is a regular expression and excludes nothing, so "
-                            + spared.get() + " would fail over; did you mean " + regex + "? Nothing was stopped");
+                            + spared.get() + " would be included; did you mean " + regex + "? Nothing was changed");
                 }
             }
         }

@@ -34,6 +34,10 @@ public interface LocalCluster {
             long desiredIndex,
             Set<Permit> permits) {
 
+        public boolean isRestoring() {
+            return permits.contains(Permit.RESTORE);
+        }
+
         /** Whether the last command asked to copy the topic again from the start. */
         public boolean isRecopying() {
             return permits.contains(Permit.RECOPY) || permits.contains(Permit.FROM_SCRATCH);
@@ -106,6 +110,9 @@ public interface LocalCluster {
     CompletionStage<LocalTopic> growMirrorTopic(String mirror, String topic, int partitions, int leaderEpoch);
 
     CompletionStage<Void> setDesired(String mirror, Collection<String> topics, Desired desired, Set<Permit> permits);
+
+    /** Removes {@link Permit#RESTORE} from those of the topics that no later command has changed. */
+    CompletionStage<Void> finishRestores(List<LocalTopic> topics);
 
     /** The mirror's running and recent operations. */
     List<StoredOperation> operations(String mirror);

@@ -53,6 +53,9 @@ public interface LocalGroups {
     /** Atomically checks and commits the changes that still apply, and returns their partitions. */
     CompletionStage<Set<At>> commit(String group, Map<At, Change> changes);
 
+    /** As {@link #commit}, but deletes the offsets. The changes have no target. */
+    CompletionStage<Set<At>> delete(String group, Map<At, Change> changes);
+
     /** Completes when all completed commits are on disk. */
     CompletionStage<Void> flush();
 

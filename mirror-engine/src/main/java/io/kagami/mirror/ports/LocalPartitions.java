@@ -80,6 +80,9 @@ public interface LocalPartitions {
     /** The digest of the record before the log start offset, if that record was deleted while the partition was mirrored. */
     Optional<StartDigest> startDigest(MirrorPartition partition);
 
+    /** Whether this replica has compacted any of the records that it holds. */
+    boolean wasCompacted(MirrorPartition partition);
+
     /** Empties the log and starts it at the offset. */
     CompletionStage<Position> restartAt(MirrorPartition partition, long offset);
 

@@ -1,5 +1,6 @@
 package io.kagami.mirror.status;
 
+import io.kagami.mirror.core.DestinationConfigs;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -27,4 +28,7 @@ public interface RetentionCheck {
      * @param wanted once false, no request is sent and the verdict is UNKNOWN
      */
     void check(String topic, BooleanSupplier wanted, Consumer<Verdict> then);
+
+    /** The topic's configs as a restore leaves them. They are the current ones if the source denies reading its own. */
+    void restoredConfigs(String topic, Consumer<DestinationConfigs> then, Consumer<String> failed);
 }

@@ -10,20 +10,27 @@ import java.util.stream.Stream;
  * @param diverged records above the last common offset, which need {@code --truncate-local}
  * @param unrelated logs without a known common offset, which need {@code --from-scratch}
  * @param permitted records whose truncation the command permits
+ * @param recopies partitions that differ from the source below their tail
  */
 public record TruncationPreview(
-        List<String> problems, List<Range> diverged, List<Range> unrelated, List<Range> permitted) {
-    public static final TruncationPreview NOTHING = new TruncationPreview(List.of(), List.of(), List.of(), List.of());
+        List<String> problems,
+        List<Range> diverged,
+        List<Range> unrelated,
+        List<Range> permitted,
+        List<Recopy> recopies) {
+    public static final TruncationPreview NOTHING =
+            new TruncationPreview(List.of(), List.of(), List.of(), List.of(), List.of());
 
     public TruncationPreview {
         problems = List.copyOf(problems);
         diverged = List.copyOf(diverged);
         unrelated = List.copyOf(unrelated);
         permitted = List.copyOf(permitted);
+        recopies = List.copyOf(recopies);
     }
 
     public static TruncationPreview failed(String problem) {
-        return new TruncationPreview(List.of(problem), List.of(), List.of(), List.of());
+        return new TruncationPreview(List.of(problem), List.of(), List.of(), List.of(), List.of());
     }
 
     /** Combines the previews of different partitions. */
@@ -32,7 +39,8 @@ public record TruncationPreview(
                 both(problems, other.problems),
                 both(diverged, other.diverged),
                 both(unrelated, other.unrelated),
-                both(permitted, other.permitted));
+                both(permitted, other.permitted),
+                both(recopies, other.recopies));
     }
 
     private static <T> List<T> both(List<T> first, List<T> second) {
@@ -44,6 +52,25 @@ public record TruncationPreview(
         public String text() {
             return "partition " + partition + ": " + (end - from) + " destination offsets, [" + from + ", " + end + ")"
                     + detail;
+        }
+    }
+
+    public record Recopy(int partition, RecopyReason reason) {}
+
+    public enum RecopyReason {
+        DELETED("mirrored records were deleted on the destination"),
+        COMPACTED("compaction may have removed mirrored records on the destination"),
+        TOMBSTONES_EXPIRED("the topic was stopped for longer than the source keeps tombstones"),
+        UNKNOWN("its leader found a difference");
+
+        private final String text;
+
+        RecopyReason(String text) {
+            this.text = text;
+        }
+
+        public String text() {
+            return text;
         }
     }
 }

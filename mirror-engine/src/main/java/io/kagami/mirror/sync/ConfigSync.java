@@ -125,7 +125,7 @@ public final class ConfigSync {
         Function<String, Notice> held = change -> active
                 ? StatusCode.CONFIG_HELD.of(mirror.name(), topic, change)
                 : StatusCode.CONFIG_NOT_APPLIED.of(change);
-        configs.last(topic).ifPresent(last -> differences.addAll(destination.differences(last, acceptsAll(), held)));
+        configs.last(topic).ifPresent(last -> differences.addAll(destination.differences(last, accepts(topic), held)));
         if (isStartHeld(topic)) {
             differences.add(held.apply("the deletion of records that the source removed after a retention change"));
         }
@@ -151,7 +151,7 @@ public final class ConfigSync {
     /** How many changes of the topic wait for the operator. A held log start counts if no config is held. */
     int heldCount(String topic) {
         long held = configs.last(topic).stream()
-                .flatMap(last -> destination(topic).changes(last, acceptsAll()).stream())
+                .flatMap(last -> destination(topic).changes(last, accepts(topic)).stream())
                 .filter(change -> change.action() == Action.HELD)
                 .count();
         return Math.max((int) held, isStartHeld(topic) ? 1 : 0);
@@ -176,6 +176,10 @@ public final class ConfigSync {
 
     private Map<String, String> pins(String topic) {
         return RetentionRules.pins(destination(topic), cleaningValues.getOrDefault(topic, Map.of()));
+    }
+
+    private boolean accepts(String topic) {
+        return acceptsAll() || mirror.isRestoring(topic);
     }
 
     private boolean acceptsAll() {
@@ -268,7 +272,8 @@ public final class ConfigSync {
                 boolean unknown = configs.isDenied(topic) && configs.last(topic).isEmpty();
                 return unknown ? RetentionRules.placeholders(destination) : Map.of();
             }
-            if (isRecreated(topic)) {
+            // Until its logs are aligned, a restore needs the cleanup policy under which they were written.
+            if (isRecreated(topic) || (mirror.isRestoring(topic) && !accepted.contains(topic))) {
                 return Map.of();
             }
             boolean accept = accepted.remove(topic) || acceptsAll();
@@ -337,7 +342,7 @@ public final class ConfigSync {
                     .orElseGet(() -> RetentionRules.hasOwnRetention(destination)
                             && (configs.isDenied(topic)
                                     || RetentionRules.placeholders(destination).isEmpty()));
-            if (allowed) {
+            if (allowed && !mirror.isRestoring(topic)) {
                 Map<String, String> values = RetentionRules.cleaningValues(destination);
                 if (coordinating) {
                     cleaningValues.put(topic, values);

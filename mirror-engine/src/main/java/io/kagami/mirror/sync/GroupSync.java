@@ -35,6 +35,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -335,7 +336,10 @@ final class GroupSync {
             Standing standing = standings.get(item.key().group());
             return GroupRules.judge(
                     item.source().offset(),
-                    synced.get(item.key()),
+                    // A restore applies the source's offset as if it had just changed.
+                    mirror.isRestoring(item.at().topic())
+                            ? new SyncedOffset(item.source().offset(), State.PENDING)
+                            : synced.get(item.key()),
                     standing.offset(item.at()),
                     standing.subscribed().contains(item.at().topic()),
                     FencedOffset.range(log));
@@ -364,7 +368,8 @@ final class GroupSync {
                         synced.confirm(item.key(), requestedAtMs);
                     }
                 };
-                if (!verdict.commit()) {
+                if (!verdict.commit()
+                        && !restoresMetadata(item, standings.get(item.key().group()))) {
                     settled.run();
                     continue;
                 }
@@ -393,6 +398,17 @@ final class GroupSync {
             }
             Runnable store = () -> synced.store(toStore, this::notStored, next);
             commits.run(problems::failed, movedBack.isEmpty() ? store : () -> flush(store, next));
+        }
+
+        /** Kafka Streams keeps its stream time in the metadata of an offset. */
+        private boolean restoresMetadata(Item item, Standing standing) {
+            return mirror.isRestoring(item.at().topic())
+                    && !standing.subscribed().contains(item.at().topic())
+                    && standing.offset(item.at()) == item.source().offset()
+                    && !standing.offsets()
+                            .get(item.at())
+                            .metadata()
+                            .equals(Objects.requireNonNullElse(item.source().metadata(), ""));
         }
 
         /** A backward commit stays PENDING until it is on disk. */

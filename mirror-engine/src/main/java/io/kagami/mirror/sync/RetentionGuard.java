@@ -3,6 +3,7 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.DestinationConfigs;
 import io.kagami.mirror.core.RetentionRules;
+import io.kagami.mirror.core.TailSearch.Verdict;
 import io.kagami.mirror.status.RetentionCheck;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,6 +53,19 @@ public final class RetentionGuard implements RetentionCheck {
             busy = true;
             mirror.executor().post(this::read);
         }
+    }
+
+    @Override
+    public void restoredConfigs(String topic, Consumer<DestinationConfigs> then, Consumer<String> failed) {
+        sync.sourceConfigs().read(List.of(topic), found -> {
+            if (found.problems().isEmpty()) {
+                then.accept(destination(topic).synced(found.configs().get(topic), true));
+            } else if (sync.sourceConfigs().isDenied(topic)) {
+                then.accept(destination(topic));
+            } else {
+                failed.accept(found.problems().get(0).text());
+            }
+        });
     }
 
     private void read() {

@@ -39,6 +39,7 @@ public final class Syncs {
     private final SyncTimer configs;
     private final ConfigSync configSync;
     private final AclSync acls;
+    private final FailoverChanges failoverChanges;
     private final Map<Long, Runnable> comparing = new HashMap<>();
     private long comparisons;
     private int drainsWaiting;
@@ -54,6 +55,7 @@ public final class Syncs {
         this.receiptOffsets = new ReceiptOffsets(comparison::compare, mirror.executor()::post);
         this.clamp = new OffsetClamp(mirror, leaders, synced);
         this.groups = new SyncTimer(mirror, MirrorMeters.GROUPS, () -> groupsEveryMs(mirror), this::groupRound);
+        this.failoverChanges = new FailoverChanges(mirror, leaders, synced, configSync, groupSync, groups);
     }
 
     private void groupRound(SyncTimer.Done done) {
@@ -104,6 +106,10 @@ public final class Syncs {
     private static long groupsEveryMs(MirrorContext mirror) {
         int own = mirror.config().syncs().groupsEveryMs();
         return own > 0 ? own : mirror.options().refreshIntervalMs();
+    }
+
+    public FailoverChanges failoverChanges() {
+        return failoverChanges;
     }
 
     public AclGate aclGate() {

@@ -67,6 +67,10 @@ public enum Remedy {
     RESUME_OR_STOP("Resume it first, or stop it without --drain"),
     RECOVER_OR_STOP("Recover it first, or stop it without --drain"),
     RECOPY_TOPIC("To copy it again, run kagami mirrors --recover --mirror {mirror} --topics {topic} --recopy"),
+    RESTORE_INSTEAD("To reset them, use kagami mirrors restore on the stopped topic instead of a start"),
+    STOP_CONSUMERS("Stop them and wait for their session timeout, add them to groups.exclude, or use --force"),
+    AWAIT_RESTORE(
+            "It continues while the topic is mirrored: repeat the restore to wait for it, or fail over with --force"),
     DELETE_TOPIC("To mirror the source topic, delete the destination topic first (kafka-topics --delete)"),
     ADD_DISK_SPACE("Add disk space, mirror fewer topics, or set a later start position");
 

@@ -306,6 +306,22 @@ public enum StatusCode {
     START_WOULD_TRUNCATE("destination records would be truncated: {offsets}", Remedy.TRUNCATE_LOCAL),
     START_UNALIGNED("destination records would be truncated: {offsets}", Remedy.FROM_SCRATCH),
     START_NOT_COMPARED("the destination's records could not be compared with the source's: {reason}"),
+    START_KEEPS_OFFSETS(
+            "these groups may keep offsets that they committed on the destination: {groups}", Remedy.RESTORE_INSTEAD),
+    START_KEEPS_CONFIGS(
+            "these config changes are held because they may delete records: {configs}", Remedy.RESTORE_INSTEAD),
+    START_KEEPS_GAPS("partition {partitions} may differ from the source, because {reason}", Remedy.RECOPY_TOPIC),
+    NOTHING_TO_RESTORE("the topic is already mirrored"),
+    RESTORE_OF_ACTIVE("these groups still consume the topic on the destination: {groups}", Remedy.STOP_CONSUMERS),
+    RESTORE_OF_DRAINED("the topic was drained, so its applications may have moved here for good"),
+    RESTORE_CREATES("the topic is missing on the destination, and is copied in the background"),
+    RESTORE_TRUNCATES("{offsets} offsets that the source does not have are {action}: {ranges}"),
+    RESTORE_RECOPIES("partition {partitions} is copied again, because {reason}"),
+    RESTORE_RESETS_OFFSETS("these groups get the source's offsets: {groups}"),
+    RESTORE_DELETES_OFFSETS("these groups lose the offsets that the source does not have: {groups}"),
+    RESTORE_SKIPS_GROUPS("these groups have members on the destination, so their offsets are not reset: {groups}"),
+    RESTORE_RESETS_CONFIGS("configs are reset: {configs}"),
+    RESTORE_PENDING("the restore has not finished<: {reason}>", Remedy.AWAIT_RESTORE),
     STOP_OF_UNKNOWN("the state is unknown for partition {partitions}", Remedy.FORCE),
     STOP_OF_UNALIGNED("the log is not known to be aligned with the source in partition {partitions}", Remedy.FORCE),
     STOP_OF_RECOPY(

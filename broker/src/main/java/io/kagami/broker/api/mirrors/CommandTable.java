@@ -91,6 +91,8 @@ public final class CommandTable {
                 watched(onMirror(ALTER), "mirror.start", on(MirrorTopicsRequest.class, to.mirrors::start));
             case STOP_MIRROR_TOPICS ->
                 watched(onMirror(ALTER), "mirror.stop", on(MirrorTopicsRequest.class, to.mirrors::stop));
+            case RESTORE_MIRROR_TOPICS ->
+                watched(onMirror(ALTER), "mirror.restore", on(MirrorTopicsRequest.class, to.mirrors::restore));
             case PAUSE_MIRROR_TOPICS ->
                 watched(onMirror(ALTER), "mirror.pause", on(MirrorTopicsRequest.class, to.mirrors::pause));
             case RESUME_MIRROR_TOPICS ->

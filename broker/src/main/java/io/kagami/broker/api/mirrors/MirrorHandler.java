@@ -92,6 +92,19 @@ public final class MirrorHandler {
                         operationId(request), new TopicRequest(request.topics(), request.exclude(), permits)));
     }
 
+    CompletionStage<MirrorResponse> restore(MirrorTopicsRequest request) {
+        Set<Permit> permits = validate(PrivateApi.RESTORE_MIRROR_TOPICS, request, Permit.FORCE, Permit.DRY_RUN);
+        if (!cluster.image().brokers().tracksDamage()) {
+            throw new Refused(
+                    Errors.UNSUPPORTED_VERSION.code(),
+                    "A restore needs the same release on every node. Finish the upgrade first.");
+        }
+        TopicRequest selection = new TopicRequest(request.topics(), request.exclude(), permits);
+        return coordinators.run(
+                request.mirror(),
+                new OperationRequest(operationId(request), MirrorOperation.Kind.RESTORE, selection, 0));
+    }
+
     CompletionStage<MirrorResponse> pause(MirrorTopicsRequest request) {
         validate(PrivateApi.PAUSE_MIRROR_TOPICS, request);
         return sorted(engine.pause(request.mirror(), request.topics(), request.exclude()));

@@ -28,6 +28,7 @@ public sealed interface ClusterRecord
                 ClusterRecord.MirrorDeleted,
                 ClusterRecord.TopicAdopted,
                 ClusterRecord.DesiredSet,
+                ClusterRecord.RestoresFinished,
                 ClusterRecord.OperationStored,
                 ClusterRecord.ProducerIdsAllocated,
                 ClusterRecord.ProducerIdsRaised,
@@ -122,6 +123,9 @@ public sealed interface ClusterRecord
     record MirrorDeleted(String name) implements ClusterRecord {}
 
     record TopicAdopted(Uuid id, String mirror, Uuid sourceTopicId, Set<Permit> permits) implements ClusterRecord {}
+
+    /** @param desiredIndex a topic whose desired state was set after this index is left as it is */
+    record RestoresFinished(List<Uuid> ids, long desiredIndex) implements ClusterRecord {}
 
     record DesiredSet(String mirror, List<String> topics, Desired desired, Set<Permit> permits)
             implements ClusterRecord {}

@@ -12,6 +12,7 @@ import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
 import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsAllocated;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
+import io.kagami.broker.core.cluster.ClusterRecord.RestoresFinished;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceIdsLearned;
 import io.kagami.broker.core.cluster.ClusterRecord.SourcePinned;
@@ -77,6 +78,8 @@ public final class ClusterRecordCodec {
         } else if (record instanceof DesiredSet r) {
             header(out, 11).string(r.mirror()).list(r.topics(), out::string).int8(desiredValue(r.desired()));
             write(out, r.permits());
+        } else if (record instanceof RestoresFinished r) {
+            header(out, 28).list(r.ids(), out::uuid).int64(r.desiredIndex());
         } else if (record instanceof OperationStored r) {
             OperationTable.write(header(out, 27).string(r.mirror()).int32(r.term()), r.operation());
         } else if (record instanceof LeaderEpochsRaised r) {
@@ -173,6 +176,7 @@ public final class ClusterRecordCodec {
                 new TopicGrown(
                         in.uuid(), in.int32(), in.list(in::int32), in.int8() != 0, in.list(() -> in.list(in::int32)));
             case 27 -> new OperationStored(in.string(), in.int32(), OperationTable.readOperation(in));
+            case 28 -> new RestoresFinished(in.list(in::uuid), in.int64());
             case SecurityCodec.ACLS, SecurityCodec.CREDENTIALS, SecurityCodec.QUOTAS -> SecurityCodec.read(type, in);
             default ->
                 throw new IllegalStateException("unknown type of metadata record: " + type

@@ -13,6 +13,7 @@ import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
 import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsAllocated;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
+import io.kagami.broker.core.cluster.ClusterRecord.RestoresFinished;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceIdsLearned;
 import io.kagami.broker.core.cluster.ClusterRecord.SourcePinned;
 import io.kagami.broker.core.cluster.ClusterRecord.SubscriptionChanged;
@@ -99,6 +100,7 @@ public final class ClusterRules {
                     : unknownMirror(r.owner());
         } else if (record instanceof BrokerConfigChanged
                 || record instanceof ClusterRecord.SecurityChange
+                || record instanceof RestoresFinished
                 || record instanceof GroupConfigChanged
                 || record instanceof SubscriptionChanged) {
             return null;

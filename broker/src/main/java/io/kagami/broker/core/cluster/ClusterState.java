@@ -12,6 +12,7 @@ import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
 import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsAllocated;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
+import io.kagami.broker.core.cluster.ClusterRecord.RestoresFinished;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceIdsLearned;
 import io.kagami.broker.core.cluster.ClusterRecord.SourcePinned;
@@ -34,6 +35,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -355,8 +358,17 @@ public final class ClusterState implements ClusterImage {
                     if (topic.desired() == Desired.STOPPED && r.desired() == Desired.STOPPED) {
                         return; // two commands at once: one stop, so one stop id
                     }
-                    put(withMirror(topic, topic.mirror(), r.desired(), topic.sourceTopicId(), index, r.permits()));
+                    boolean restoring = topic.permits().contains(Permit.RESTORE) && r.desired() != Desired.STOPPED;
+                    put(withMirror(
+                            topic,
+                            topic.mirror(),
+                            r.desired(),
+                            topic.sourceTopicId(),
+                            index,
+                            marked(r.permits(), restoring)));
                 });
+            } else if (record instanceof RestoresFinished r) {
+                finishRestores(r);
             } else if (record instanceof OperationStored r) {
                 operations = operations.with(r.mirror(), r.operation(), index);
             } else if (record instanceof ProducerIdsAllocated r) {
@@ -464,6 +476,27 @@ public final class ClusterState implements ClusterImage {
         private void adopt(TopicImage topic, TopicAdopted record) {
             put(withMirror(topic, record.mirror(), Desired.MIRRORING, record.sourceTopicId(), index, record.permits())
                     .mapPartitions(MirroringRules::started));
+        }
+
+        private void finishRestores(RestoresFinished record) {
+            Set<Uuid> ids = Set.copyOf(record.ids());
+            for (TopicImage topic : topics.values()) {
+                if (ids.contains(topic.id()) && topic.desiredIndex() <= record.desiredIndex()) {
+                    put(withMirror(
+                            topic,
+                            topic.mirror(),
+                            topic.desired(),
+                            topic.sourceTopicId(),
+                            topic.desiredIndex(),
+                            marked(topic.permits(), false)));
+                }
+            }
+        }
+
+        private static Set<Permit> marked(Set<Permit> permits, boolean restoring) {
+            return Stream.of(Permit.values())
+                    .filter(permit -> permit == Permit.RESTORE ? restoring : permits.contains(permit))
+                    .collect(Collectors.toUnmodifiableSet());
         }
 
         private void deleteMirror(String name) {

@@ -8,6 +8,11 @@ import io.kagami.broker.mirror.shard.ShardRouter;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalGroups.Change;
+import io.kagami.mirror.ports.LocalGroups.Committed;
+import io.kagami.mirror.ports.LocalGroups.Rewound;
+import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.platform.Tasks;
@@ -31,6 +36,8 @@ public final class ClusterGroups implements LocalGroups {
         CompletionStage<Map<String, Standing>> standings(int shard, Set<String> topics);
 
         CompletionStage<Set<At>> commit(int shard, String group, Map<At, Change> changes);
+
+        CompletionStage<Set<At>> delete(int shard, String group, Map<At, Change> changes);
 
         CompletionStage<Void> flush(int shard);
 
@@ -92,6 +99,11 @@ public final class ClusterGroups implements LocalGroups {
     }
 
     @Override
+    public CompletionStage<Set<At>> delete(String group, Map<At, Change> changes) {
+        return onShardOf(group, (calls, shard) -> calls.delete(shard, group, changes));
+    }
+
+    @Override
     public CompletionStage<Void> flush() {
         return onEveryShard(GroupCalls::flush).thenApply(flushed -> null);
     }
@@ -134,6 +146,11 @@ public final class ClusterGroups implements LocalGroups {
         @Override
         public CompletionStage<Set<At>> commit(int shard, String group, Map<At, Change> changes) {
             return local.commit(shard, group, changes, this::isCurrent);
+        }
+
+        @Override
+        public CompletionStage<Set<At>> delete(int shard, String group, Map<At, Change> changes) {
+            return local.delete(shard, group, changes, this::isCurrent);
         }
 
         private boolean isCurrent(At at, Change change) {

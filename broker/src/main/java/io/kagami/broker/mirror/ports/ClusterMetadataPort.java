@@ -7,6 +7,7 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
 import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
+import io.kagami.broker.core.cluster.ClusterRecord.RestoresFinished;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceId;
 import io.kagami.broker.core.cluster.ClusterRecord.SourceIdsLearned;
 import io.kagami.broker.core.cluster.ClusterRecord.SourcePinned;
@@ -242,6 +243,14 @@ public final class ClusterMetadataPort implements LocalCluster {
     public CompletionStage<Void> setDesired(
             String mirror, Collection<String> topics, Desired desired, Set<Permit> permits) {
         return cluster.propose(new DesiredSet(mirror, List.copyOf(topics), desired, permits))
+                .thenApply(image -> null);
+    }
+
+    @Override
+    public CompletionStage<Void> finishRestores(List<LocalTopic> topics) {
+        long index = topics.stream().mapToLong(LocalTopic::desiredIndex).max().orElse(0);
+        return cluster.propose(new RestoresFinished(
+                        topics.stream().map(LocalTopic::topicId).toList(), index))
                 .thenApply(image -> null);
     }
 

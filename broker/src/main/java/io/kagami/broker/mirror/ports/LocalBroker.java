@@ -9,6 +9,7 @@ import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.log.LogView;
+import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.SalvageFile;
 import io.kagami.log.StartDigest;
 import io.kagami.log.StorageFault;
@@ -16,6 +17,11 @@ import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.core.Receipt.AbortedTransaction;
 import io.kagami.mirror.core.Salvaged;
 import io.kagami.mirror.ports.LocalPartitions;
+import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.LocalPartitions.Reset;
+import io.kagami.mirror.ports.LocalPartitions.Result;
+import io.kagami.mirror.ports.LocalPartitions.StopMarks;
 import io.kagami.mirror.ports.MirrorPartition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -181,6 +187,12 @@ public final class LocalBroker implements LocalPartitions {
     @Override
     public Optional<StartDigest> startDigest(MirrorPartition partition) {
         return view(partition, (local, view) -> view.startDigest().orElse(null));
+    }
+
+    @Override
+    public boolean wasCompacted(MirrorPartition partition) {
+        return view(partition, (local, view) -> view.compactedTo() > view.startOffset())
+                .orElse(false);
     }
 
     @Override

@@ -1,0 +1,128 @@
+package io.kagami.mirror.align;
+
+import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.align.DivergenceFinder.Found;
+import io.kagami.mirror.core.DestinationConfigs;
+import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.EndOffsets;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.status.RetentionCheck;
+import io.kagami.mirror.status.TruncationPreview.RecopyReason;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * Finds out whether a partition has lost mirrored records since its failover, so that truncating its tail would not make it a copy again. It changes
+ * nothing. Used on the mirror's loop only.
+ */
+final class RecopyCheck {
+    private final LeaderContext mirror;
+    private final SourceCluster source;
+    private final RetentionCheck retention;
+
+    /** @param common where the log still agrees with the source's */
+    record Log(MirrorPartition id, Uuid sourceTopicId, Position at, Found.Point common, LastPosition stop) {}
+
+    RecopyCheck(LeaderContext mirror, SourceCluster source, RetentionCheck retention) {
+        this.mirror = mirror;
+        this.source = source;
+        this.retention = retention;
+    }
+
+    /** The first offset that a complete copy has. */
+    static long firstOffset(MirrorContext mirror, MirrorPartition id, Found.Point common) {
+        return Math.max(common.sourceStart(), mirror.leftOut(id).endOffset());
+    }
+
+    /** @param failed gets the reason of a retriable failure */
+    void run(Log log, Consumer<Optional<RecopyReason>> then, Consumer<String> failed) {
+        long common = log.common().end();
+        if (firstOffset(mirror, log.id(), log.common()) >= common) {
+            then.accept(Optional.empty());
+        } else if (log.at().startOffset() >= common && hasDeleted(log)) {
+            then.accept(Optional.of(RecopyReason.DELETED));
+        } else if (hasDeleted(log) || mayBeCompacted(log.id())) {
+            mirror.onLoop(
+                    mirror.local().stopMarks(log.id(), log.common().common()),
+                    marks -> {
+                        // Compaction removes a transaction that the stop has aborted, even if the source commits it.
+                        boolean written = common < log.at().endOffset()
+                                && (marks.endOffset() != log.at().endOffset()
+                                        || !marks.aborted().isEmpty());
+                        retention.restoredConfigs(
+                                log.id().topic(), configs -> decide(log, written, configs, then, failed), failed);
+                    },
+                    failure -> failed.accept("the destination log cannot be read: " + Texts.reason(failure)));
+        } else {
+            then.accept(Optional.empty());
+        }
+    }
+
+    /** A log start offset that moved while the partition was mirrored has a digest. */
+    private boolean hasDeleted(Log log) {
+        return log.at().startOffset() > firstOffset(mirror, log.id(), log.common())
+                && mirror.local().startDigest(log.id()).isEmpty();
+    }
+
+    /** Each replica compacts at its own times, so an intact log on the leader proves nothing. */
+    private boolean mayBeCompacted(MirrorPartition id) {
+        return mirror.compacted(id.topic()) || mirror.local().wasCompacted(id);
+    }
+
+    private void decide(
+            Log log,
+            boolean written,
+            DestinationConfigs configs,
+            Consumer<Optional<RecopyReason>> then,
+            Consumer<String> failed) {
+        boolean compacts = mirror.compacted(configs.overrides());
+        long stoppedMs = mirror.executor().nowMs() - log.stop().stoppedAtMs();
+        if (mayBeCompacted(log.id()) && (written || !compacts)) {
+            then.accept(Optional.of(RecopyReason.COMPACTED));
+        } else if (compacts && stoppedMs > Long.parseLong(configs.value("delete.retention.ms"))) {
+            then.accept(Optional.of(RecopyReason.TOMBSTONES_EXPIRED));
+        } else if (hasDeleted(log)) {
+            checkExpired(
+                    log,
+                    written,
+                    configs,
+                    expired -> then.accept(expired ? Optional.empty() : Optional.of(RecopyReason.DELETED)),
+                    failed);
+        } else {
+            then.accept(Optional.empty());
+        }
+    }
+
+    /** The two clusters delete whole segments with different boundaries, so either can still have expired records that the other lacks. */
+    private void checkExpired(
+            Log log, boolean written, DestinationConfigs configs, Consumer<Boolean> then, Consumer<String> failed) {
+        boolean deletes = configs.value("cleanup.policy").contains("delete");
+        long retentionBytes = Long.parseLong(configs.value("retention.bytes"));
+        long retentionMs = Long.parseLong(configs.value("retention.ms"));
+        long nowMs = mirror.executor().nowMs();
+        if (deletes && !written && retentionBytes >= 0 && log.at().sizeInBytes() >= retentionBytes) {
+            then.accept(true);
+        } else if (!deletes || retentionMs < 0 || retentionMs > nowMs) {
+            then.accept(false);
+        } else {
+            SourceKey key = new SourceKey(
+                    log.id().topic(), log.sourceTopicId(), log.id().partition());
+            EndOffsets.readCommitted(source, List.of(key), nowMs - retentionMs, offsets -> {
+                EndOffsets.End retained = offsets.get(key);
+                if (retained.error() == null) {
+                    then.accept(retained.offset() < 0
+                            || retained.offset() >= log.at().startOffset());
+                } else {
+                    failed.accept(retained.error());
+                }
+            });
+        }
+    }
+}

@@ -1,0 +1,233 @@
+package io.kagami.mirror.sync;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.Windows;
+import io.kagami.mirror.core.ConfigRules;
+import io.kagami.mirror.core.DestinationConfigs;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.SyncedOffset;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalGroups.Change;
+import io.kagami.mirror.ports.LocalGroups.Standing;
+import io.kagami.mirror.ports.LocalPartitions;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Finds and undoes what applications did to group offsets and topic configs after a failover. Used on the mirror's loop only. */
+public final class FailoverChanges {
+    private static final Logger LOG = LoggerFactory.getLogger(FailoverChanges.class);
+    private static final int DELETES_IN_FLIGHT = 100;
+
+    private final MirrorContext mirror;
+    private final PartitionLeaders leaders;
+    private final SyncedGroups synced;
+    private final ConfigSync configs;
+    private final GroupSync groups;
+    private final SyncTimer groupRounds;
+
+    /**
+     * The groups of one topic that the mirror's filters select.
+     *
+     * @param active have a member that subscribes to the topic on the destination
+     * @param moved have another offset than the last one that was read from the source
+     * @param destinationOnly have an offset where none was read from the source
+     */
+    public record Groups(Set<String> active, Set<String> moved, Set<String> destinationOnly) {}
+
+    FailoverChanges(
+            MirrorContext mirror,
+            PartitionLeaders leaders,
+            SyncedGroups synced,
+            ConfigSync configs,
+            GroupSync groups,
+            SyncTimer groupRounds) {
+        this.mirror = mirror;
+        this.leaders = leaders;
+        this.synced = synced;
+        this.configs = configs;
+        this.groups = groups;
+        this.groupRounds = groupRounds;
+    }
+
+    /** The result has an entry for each topic. */
+    public void groups(Collection<String> topics, Consumer<Map<String, Groups>> then, Consumer<Throwable> failed) {
+        Map<String, Groups> byTopic = new TreeMap<>();
+        topics.forEach(topic -> byTopic.put(topic, new Groups(new TreeSet<>(), new TreeSet<>(), new TreeSet<>())));
+        readSelected(
+                topics,
+                standings -> {
+                    standings.forEach((group, standing) -> {
+                        standing.subscribed()
+                                .forEach(topic -> byTopic.get(topic).active().add(group));
+                        standing.offsets().forEach((at, committed) -> {
+                            long there = sourceOffset(group, at);
+                            if (there < 0) {
+                                byTopic.get(at.topic()).destinationOnly().add(group);
+                            } else if (there != committed.offset()) {
+                                byTopic.get(at.topic()).moved().add(group);
+                            }
+                        });
+                    });
+                    then.accept(byTopic);
+                },
+                failed);
+    }
+
+    private void readSelected(
+            Collection<String> topics, Consumer<Map<String, Standing>> then, Consumer<Throwable> failed) {
+        if (topics.isEmpty()) {
+            then.accept(Map.of());
+            return;
+        }
+        mirror.onLoop(
+                mirror.groups().standings(new TreeSet<>(topics)),
+                all -> {
+                    Map<String, Standing> selected = new TreeMap<>(all);
+                    selected.keySet()
+                            .removeIf(group -> !mirror.config().syncs().groups().matches(group));
+                    then.accept(selected);
+                },
+                failed);
+    }
+
+    /** As last read, or -1. */
+    private long sourceOffset(String group, At at) {
+        return mirror.cluster()
+                .topic(at.topic())
+                .map(topic -> synced.get(new SyncedOffsets.Key(group, topic.topicId(), at.partition())))
+                .filter(last -> last.state() != SyncedOffset.State.GONE)
+                .map(SyncedOffset::sourceOffset)
+                .orElse(-1L);
+    }
+
+    /** Describes the config changes that a restore applies, or those that a start leaves held. */
+    public List<String> configs(String topic, boolean restores) {
+        DestinationConfigs destination =
+                mirror.destinationConfigs(mirror.cluster().configs(topic));
+        return configs.sourceConfigs().last(topic).stream()
+                .flatMap(source ->
+                        destination
+                                .changes(
+                                        source,
+                                        restores || mirror.config().syncs().destructiveConfigs())
+                                .stream())
+                .filter(change -> change.action() == (restores ? ConfigRules.Action.APPLY : ConfigRules.Action.HELD))
+                .map(change -> Printable.text(change.key() + " from " + destination.value(change.key()) + " to "
+                        + (change.value() == null ? destination.defaults().apply(change.key()) : change.value())))
+                .toList();
+    }
+
+    /** The configs that differ from the source's, such as those that are excluded from the sync. */
+    public List<Notice> configDifferences(String topic) {
+        return configs.differences(topic);
+    }
+
+    /**
+     * Gives topics that are being restored the source's configs and group offsets, durably.
+     *
+     * @param done gets a reason for each topic that needs another attempt
+     */
+    public void undo(List<String> topics, Consumer<Map<String, String>> done) {
+        Map<String, String> problems = new TreeMap<>();
+        configs.accept(topics);
+        configs.timer().now(() -> {
+            // A mirror may run without the right to read configs. The result of the restore names that.
+            topics.stream()
+                    .filter(topic -> !configs.sourceConfigs().isDenied(topic))
+                    .forEach(topic -> configs.problems(List.of(topic)).forEach(text -> problems.put(topic, text)));
+            groupRounds.now(() -> {
+                topics.forEach(topic -> groups.problems(List.of(topic)).forEach(text -> problems.put(topic, text)));
+                List<String> inSync = topics.stream()
+                        .filter(topic -> !problems.containsKey(topic))
+                        .toList();
+                Consumer<Throwable> failed = failure -> {
+                    inSync.forEach(topic -> problems.put(topic, Texts.reason(failure)));
+                    done.accept(problems);
+                };
+                Runnable flush = () -> mirror.onLoop(mirror.groups().flush(), flushed -> done.accept(problems), failed);
+                readSelected(inSync, standings -> deleteDestinationOnly(inSync, standings, problems, flush), failed);
+            });
+        });
+    }
+
+    /** After a real failover, such an offset would make its group skip records. */
+    private void deleteDestinationOnly(
+            List<String> topics, Map<String, Standing> standings, Map<String, String> problems, Runnable done) {
+        leaders.statuses(topics, statuses -> {
+            Map<At, PartitionStatus> partitions = statuses.byPartition();
+            Windows.run(
+                    List.copyOf(standings.keySet()),
+                    DELETES_IN_FLIGHT,
+                    (group, next) -> {
+                        Standing standing = standings.get(group);
+                        Map<At, Change> deletions = new HashMap<>();
+                        standing.offsets().forEach((at, committed) -> {
+                            if (sourceOffset(group, at) < 0
+                                    && !standing.subscribed().contains(at.topic())) {
+                                deletions.put(
+                                        at,
+                                        new Change(
+                                                committed.offset(), null, false, mirroringEpoch(partitions.get(at))));
+                            }
+                        });
+                        delete(group, deletions, problems, next);
+                    },
+                    done);
+        });
+    }
+
+    /** A stop raises the leader epoch, which fences a late deletion. An epoch of -1 is always fenced. */
+    private int mirroringEpoch(PartitionStatus status) {
+        return Optional.ofNullable(status)
+                .filter(part -> part.phase() == Phase.MIRRORING
+                        && mirror.isRestoring(part.id().topic()))
+                .flatMap(PartitionStatus::log)
+                .map(LocalPartitions.Position::leaderEpoch)
+                .orElse(-1);
+    }
+
+    private void delete(String group, Map<At, Change> deletions, Map<String, String> problems, Runnable next) {
+        if (deletions.isEmpty()) {
+            next.run();
+            return;
+        }
+        String problem = "an offset of group " + Printable.of(group) + " was not deleted: ";
+        mirror.onLoop(
+                mirror.groups().delete(group, deletions),
+                deleted -> {
+                    deletions.forEach((at, change) -> {
+                        if (deleted.contains(at)) {
+                            LOG.atInfo()
+                                    .addKeyValue("mirror", mirror.name())
+                                    .addKeyValue("group", Printable.logValue(group))
+                                    .addKeyValue("topic", at.topic())
+                                    .addKeyValue("partition", at.partition())
+                                    .addKeyValue("offset", change.from())
+                                    .log("Deleted a committed offset that the source does not have");
+                        } else {
+                            problems.put(at.topic(), problem + "the group or the partition changed");
+                        }
+                    });
+                    next.run();
+                },
+                failure -> {
+                    deletions.keySet().forEach(at -> problems.put(at.topic(), problem + Texts.reason(failure)));
+                    next.run();
+                });
+    }
+}
