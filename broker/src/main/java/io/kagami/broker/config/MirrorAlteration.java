@@ -148,6 +148,6 @@ public final class MirrorAlteration {
         String named = String.join(", ", topics.subList(0, Math.min(NAMED_MAX, topics.size())));
         String more = topics.size() > NAMED_MAX ? " and " + (topics.size() - NAMED_MAX) + " more" : "";
         return Optional.of("topics.exclude matches running topics, which are paused: " + named + more
-                + "; they stay read-only until failover (--stop)");
+                + "; they stay read-only until failover");
     }
 }

@@ -4,6 +4,7 @@ import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -142,7 +143,8 @@ record MirrorStatus(
                 .map(loss -> loss.entries() + " " + loss.kind())
                 .collect(Collectors.joining(", "));
         if (!losses.isEmpty()) {
-            notes.add("The loss ledger has entries (" + losses + "). Run kagami ledger --mirror " + mirror.mirror());
+            notes.add("The loss ledger has entries (" + losses + "). Run "
+                    + CommandText.of("kagami ledger --mirror {mirror}", mirror.mirror()));
         }
         return notes;
     }

@@ -4,6 +4,7 @@ import io.kagami.broker.metrics.HttpReply;
 import io.kagami.broker.status.MirrorStatus.Failure;
 import io.kagami.broker.status.MirrorStatus.Label;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -81,7 +82,7 @@ final class StatusHtml {
             notes(Severity.WARNING, cluster.troubles());
             if (mirrors.isEmpty()) {
                 html.add(
-                        "<section><h2>No mirrors</h2><p>Create one with <code>kagami mirrors --create</code>.</p></section>\n");
+                        "<section><h2>No mirrors</h2><p>Create one with <code>kagami mirrors create</code>.</p></section>\n");
             }
             mirrors.forEach(mirror -> mirror(mirror.status(), LagChart.of(mirror.history(), elapsedMs)));
             nodes(cluster);
@@ -188,7 +189,7 @@ final class StatusHtml {
         for (Failure failure : failures.subList(0, Math.min(failures.size(), FAILURES_MAX))) {
             Remedy remedy = failure.error().remedy().orElse(Remedy.RECOVER);
             html.add(
-                    "<tr data-topic=\"{}\"><td>{}-{}</td><td>{}</td><td>{}</td><td>{}. <code>{}</code></td></tr>\n",
+                    "<tr data-topic=\"{}\"><td>{}-{}</td><td>{}</td><td>{}</td><td>{}<br><code>{}</code></td></tr>\n",
                     failure.topic(),
                     failure.topic(),
                     failure.partition(),
@@ -197,7 +198,9 @@ final class StatusHtml {
                     remedy.text(failure.error().values()),
                     remedy.command(mirror.name(), failure.topic()));
         }
-        endTable(failures.size() - FAILURES_MAX, "kagami mirrors --describe --failed --mirror " + mirror.name());
+        endTable(
+                failures.size() - FAILURES_MAX,
+                CommandText.of("kagami mirrors describe {mirror} --failed", mirror.name()));
     }
 
     private void topics(MirrorStatus mirror) {
@@ -217,7 +220,7 @@ final class StatusHtml {
                     Figures.lag(topic.records(), Figures::count),
                     Figures.lag(topic.millis(), Figures::duration));
         }
-        endTable(topics.size() - TOPICS_MAX, "kagami mirrors --describe --mirror " + mirror.name());
+        endTable(topics.size() - TOPICS_MAX, CommandText.of("kagami mirrors describe {mirror}", mirror.name()));
     }
 
     private void endTable(int omitted, String command) {

@@ -129,11 +129,11 @@ class StatusPageTest {
                 failed("newer", new Notice("LATER_CODE", Map.of("offset", "7")))));
         assertThat(fresh())
                 .contains(
-                        "kagami mirrors --recover --truncate-local --mirror prod --topics coded",
-                        "kagami mirrors --stop --mirror prod --topics deleted",
-                        "kagami mirrors --recover --mirror prod --topics unlocated",
-                        "kagami mirrors --recover --mirror prod --topics older",
-                        "kagami mirrors --recover --mirror prod --topics newer",
+                        "kagami mirrors recover prod --topics coded --truncate-local",
+                        "kagami mirrors failover prod --topics deleted",
+                        "kagami mirrors recover prod --topics unlocated",
+                        "kagami mirrors recover prod --topics older",
+                        "kagami mirrors recover prod --topics newer",
                         "LATER_CODE {offset=7}")
                 .doesNotContain("--topics overlapping");
     }

@@ -72,7 +72,7 @@ class StatusPageIT {
 
             source.change(() -> source.clusterId = MARKUP);
             Eventually.succeeds(SOON, () -> assertThat(text(browser, ".failures tbody tr:not([hidden])"))
-                    .contains(MARKUP, "kagami mirrors --recover --mirror prod --topics topic-10"));
+                    .contains(MARKUP, "kagami mirrors recover prod --topics topic-10"));
             assertThat(browser.evaluate(TOPIC_ROWS + ".length")).isEqualTo("11");
             assertThat(browser.evaluate("document.querySelectorAll('main img, main script').length"))
                     .isEqualTo("0");

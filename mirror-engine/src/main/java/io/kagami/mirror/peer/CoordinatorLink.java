@@ -85,7 +85,7 @@ public final class CoordinatorLink {
                                 .completeExceptionally(new Refused(
                                         error.code(),
                                         "The command may or may not have taken effect: " + Texts.reason(failure)
-                                                + ". Check with --describe before you repeat it."));
+                                                + ". Check with kagami mirrors describe before you repeat it."));
                     } else {
                         call.response().completeExceptionally(failure);
                     }

@@ -55,7 +55,7 @@ final class ReplicatorKeys {
             consumer.offset.group.filters: use groups.include and groups.exclude
             consumer.offset.sync.ms: use groups.sync.interval.ms
             num.cluster.link.fetchers: set mirror.num.replica.fetchers on the broker
-            cluster.link.paused: use kagami mirrors --pause
+            cluster.link.paused: use kagami mirrors pause
             link.mode connection.mode: remove it, as the destination always connects to the source
             mirror.start.offset.spec: use topics.start.position
             replica.fetch.max.bytes: use fetch.max.bytes

@@ -5,44 +5,50 @@ import java.util.Map;
 /** The catalogue of remedies. Their names are published, and their sentences take the values of the {@link Notice}. */
 public enum Remedy {
     /** For a failure without a remedy of its own, which includes one without a known code. It removes no record. */
-    RECOVER("Fix the cause, then use --recover", "--recover"),
+    RECOVER("Fix the cause, then use kagami mirrors recover", "recover {mirror} --topics {topic}"),
     FOLLOW_SOURCE(
-            "Use --recover --truncate-local to truncate them, which saves them to salvage files with salvage=true, or fail over to keep them",
-            "--recover --truncate-local"),
-    REWIND_LOG("Use --recover --truncate-local to copy those offsets again", "--recover --truncate-local"),
-    TRUNCATE_LOCAL("Use --truncate-local to truncate them", "--recover --truncate-local"),
+            "Use kagami mirrors recover with --truncate-local to truncate them, which saves them to salvage files with salvage=true, or fail over to keep them",
+            "recover {mirror} --topics {topic} --truncate-local"),
+    REWIND_LOG(
+            "Use kagami mirrors recover with --truncate-local to copy those offsets again",
+            "recover {mirror} --topics {topic} --truncate-local"),
+    TRUNCATE_LOCAL("Use --truncate-local to truncate them", "recover {mirror} --topics {topic} --truncate-local"),
     FROM_SCRATCH(
             "Use --from-scratch to truncate them and mirror the partition again; in a failback, check cluster.id first",
-            "--recover --from-scratch"),
-    STOP_TOPIC("Use --stop to make it a regular, writable topic", "--stop"),
+            "recover {mirror} --topics {topic} --from-scratch"),
+    STOP_TOPIC(
+            "Use kagami mirrors failover to make it a regular, writable topic", "failover {mirror} --topics {topic}"),
     REPLACE_TOPIC(
             "The destination keeps its records; to mirror the new topic, stop and delete the destination topic, then start it again",
-            "--stop"),
+            "failover {mirror} --topics {topic}"),
     CORRECT_ADDRESS(
-            "Correct DNS or bootstrap.servers and use --recover, or create a new mirror for a new cluster",
-            "--recover"),
-    COMPARE_AGAIN("Use --recover to compare the logs by their current epochs", "--recover"),
-    ACCEPT_EPOCH("Use --recover to accept it", "--recover"),
-    STOP_REVERSE_MIRROR("Stop the topic in that mirror first", "--recover"),
-    BREAK_LOOP("Stop one of these mirrors first", "--recover"),
-    ALLOW_READ("Add a READ ACL for the mirror's principal", "--recover"),
-    CHECK_LOG("See the server log", "--recover"),
-    CHECK_SOURCE_LOG("See the source broker's log; the fetch is retried until it succeeds", "--recover"),
+            "Correct DNS or bootstrap.servers and use kagami mirrors recover, or create a new mirror for a new cluster",
+            "recover {mirror} --topics {topic}"),
+    COMPARE_AGAIN(
+            "Use kagami mirrors recover to compare the logs by their current epochs",
+            "recover {mirror} --topics {topic}"),
+    ACCEPT_EPOCH("Use kagami mirrors recover to accept it", "recover {mirror} --topics {topic}"),
+    STOP_REVERSE_MIRROR("Stop the topic in that mirror first", "recover {mirror} --topics {topic}"),
+    BREAK_LOOP("Stop one of these mirrors first", "recover {mirror} --topics {topic}"),
+    ALLOW_READ("Add a READ ACL for the mirror's principal", "recover {mirror} --topics {topic}"),
+    CHECK_LOG("See the server log", "recover {mirror} --topics {topic}"),
+    CHECK_SOURCE_LOG(
+            "See the source broker's log; the fetch is retried until it succeeds", "recover {mirror} --topics {topic}"),
     QUARANTINE(
             "Move the source's leader to a healthy replica, or set bad.batch.policy=quarantine to save the batch to a file and skip it",
-            "--recover"),
-    RAISE_FETCH_LIMIT("Raise mirror.fetch.hard.max.bytes and restart the broker", "--recover"),
-    ACCEPT_GAP("To continue at the source's log start offset, run kagami configs --alter --entity-type cluster-mirrors"
-            + " --entity-name {mirror} --add-config retention.gap.policy=continue and then recover the topic"),
+            "recover {mirror} --topics {topic}"),
+    RAISE_FETCH_LIMIT("Raise mirror.fetch.hard.max.bytes and restart the broker", "recover {mirror} --topics {topic}"),
+    ACCEPT_GAP("To continue at the source's log start offset, run `kagami configs --alter --entity-type cluster-mirrors"
+            + " --entity-name {mirror} --add-config retention.gap.policy=continue` and then recover the topic"),
     DELETE_KEPT_RECORDS(
-            "To delete them and continue at the source's log start offset, run kagami mirrors --recover --mirror {mirror} --topics {topic} --truncate-local"),
+            "To delete them and continue at the source's log start offset, run `kagami mirrors recover {mirror} --topics {topic} --truncate-local`"),
     UNSUPPORTED_SOURCE("A source that changes batch boundaries between fetches cannot be mirrored"),
     REPLACE_MIRROR("Delete the mirror and create it with the address of the source"),
-    DESCRIBE_FAILED("See --describe --failed, or --json during a retry"),
+    DESCRIBE_FAILED("See kagami mirrors describe with --failed, or with --json during a retry"),
     CHECK_DISK("Check whether its disk is full or hangs"),
     CHECK_ISR("Check the ISR and min.insync.replicas"),
     CHECK_READINESS("/health/ready names the nodes or disks that it waits for"),
-    RECOPY("Use --recover --recopy to copy it again"),
+    RECOPY("Use kagami mirrors recover with --recopy to copy it again"),
     EXCLUDE_TOPICS("To exclude such topics, set topics.exclude={patterns}"),
     ALLOW_DESCRIBE_CONFIGS("Add an ACL that allows the mirror's principal DESCRIBE_CONFIGS on the topic"),
     ALLOW_DESCRIBE_CLUSTER("Allow the mirror's principal DESCRIBE on the source cluster, or set acls.exclude=*"),
@@ -56,17 +62,20 @@ public enum Remedy {
     CHECK_SUPER_USERS("Check that they are also the source's"),
     UNLOCK_TOPICS("Repair the sync, or delete each topic's DENY for User:* with kagami acls"),
     CREATE_CREDENTIALS("Create them with kafka-configs"),
-    START_OR_EXCLUDE("Use --start to mirror them again, or --exclude if they have moved"),
-    READ_LEDGER("Run kagami ledger< --mirror {mirror}>"),
+    START_OR_EXCLUDE("Use kagami mirrors start to mirror them again, or --exclude if they have moved"),
+    READ_LEDGER("Run `kagami ledger< --mirror {mirror}>`"),
+    MOVE_PRODUCERS("Move the remaining producers to the destination, and copy their records from the source"),
     RESTORE_REPLICAS("{steps}"),
     FREE_DISKS("Free the full disks"),
     ADD_REPLICAS("Add replicas with kafka-reassign-partitions.sh, and raise default.replication.factor for new topics"),
-    RESUME("Use --resume"),
+    RESUME("Use kagami mirrors resume"),
     FORCE("Use --force to fail over anyway"),
     REPEAT("Repeat the command if it should still apply"),
-    RESUME_OR_STOP("Resume it first, or stop it without --drain"),
-    RECOVER_OR_STOP("Recover it first, or stop it without --drain"),
-    RECOPY_TOPIC("To copy it again, run kagami mirrors --recover --mirror {mirror} --topics {topic} --recopy"),
+    DRAIN_AGAIN(
+            "Stop the producers on the source or fix the cause, then drain again, if necessary with a longer --timeout"),
+    RESUME_OR_STOP("Resume it first, or use kagami mirrors failover, which does not wait"),
+    RECOVER_OR_STOP("Recover it first, or use kagami mirrors failover, which does not wait"),
+    RECOPY_TOPIC("To copy it again, run `kagami mirrors recover {mirror} --topics {topic} --recopy`"),
     RESTORE_INSTEAD("To reset them, use kagami mirrors restore on the stopped topic instead of a start"),
     STOP_CONSUMERS("Stop them and wait for their session timeout, add them to groups.exclude, or use --force"),
     AWAIT_RESTORE(
@@ -75,15 +84,15 @@ public enum Remedy {
     ADD_DISK_SPACE("Add disk space, mirror fewer topics, or set a later start position");
 
     private final String template;
-    private final String options;
+    private final String subcommand;
 
     Remedy(String template) {
         this(template, null);
     }
 
-    Remedy(String template, String options) {
+    Remedy(String template, String subcommand) {
         this.template = template;
-        this.options = options;
+        this.subcommand = subcommand;
     }
 
     String template() {
@@ -96,15 +105,6 @@ public enum Remedy {
 
     /** The command for a topic with a failed partition; empty if there is none. */
     public String command(String mirror, String topic) {
-        if (options == null) {
-            return "";
-        }
-        return "kagami mirrors " + options + " --mirror " + mirror + " --topics " + onlyMatching(topic);
-    }
-
-    /** {@code --topics} takes patterns, and a remedy that stops or truncates must not select another topic. */
-    private static String onlyMatching(String topic) {
-        String pattern = topic.equalsIgnoreCase("all") ? "(" + topic + ")" : topic.replace(".", "\\.");
-        return pattern.equals(topic) ? topic : "'" + pattern + "'";
+        return subcommand == null ? "" : CommandText.of("kagami mirrors " + subcommand, mirror, topic);
     }
 }

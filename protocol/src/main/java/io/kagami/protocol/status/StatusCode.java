@@ -132,6 +132,9 @@ public enum StatusCode {
             Remedy.RECOPY),
     DRAIN_WAITING("{seconds} s left, waiting for {count} of {total} topics: {topics}"),
     DRAIN_CONFIRMING("{seconds} s left, waiting for the source's confirmation"),
+    SOURCE_WRITTEN(
+            "the source has received {records} records since the drain, which are not mirrored: {topics}",
+            Remedy.MOVE_PRODUCERS),
     LEDGER_UNREADABLE("the loss ledger cannot be read, so its entries may be missing here: {reason}"),
     OVERRIDE_REFUSED("topic {topic}: override {config}={value} was not synced: {reason}"),
     TOPICS_EXCLUDED(
@@ -149,7 +152,7 @@ public enum StatusCode {
             "{config} is {source} on the source and {destination} on the destination (topic.properties.exclude)")),
     CONFIG_REFUSED(config("{config}={source} on the source is not synced: {reason}")),
     CONFIG_HELD(
-            config("held until kagami mirrors --recover --mirror {mirror} --topics {topic} --accept-config: {change}")),
+            config("held until `kagami mirrors recover {mirror} --topics {topic} --accept-config` is run: {change}")),
     CONFIG_NOT_APPLIED(config("held and not applied: {change}")),
     CONFIGS_DENIED(
             config("the source's topic configs cannot be read (TOPIC_AUTHORIZATION_FAILED)"),
@@ -158,7 +161,7 @@ public enum StatusCode {
     CONFIGS_NOT_READ(config("the source's topic configs were not read since the broker started")),
     PLACEHOLDERS(config("the destination has the placeholders {configs}")),
     PLACEHOLDERS_REMAIN(config("the destination has the placeholders {configs}"), Remedy.SET_CONFIGS),
-    MORE_CONFIGS("{count} more configs; --stop --dry-run lists them by topic"),
+    MORE_CONFIGS("{count} more configs; a failover with --dry-run lists them by topic"),
 
     // Group sync
     GROUPS_SYNCED(
@@ -221,7 +224,7 @@ public enum StatusCode {
             "READ ACLs were not checked: the source did not report the principal's operations, which needs Kafka 2.3"),
     CONFIGS_WOULD_NOT_SYNC("its configs would not be synced", Remedy.ALLOW_DESCRIBE_CONFIGS),
     CONFIGS_NOT_RETURNED("the source did not return its configs"),
-    CONFIG_WOULD_BE_HELD("would be held until --recover --accept-config: {change}"),
+    CONFIG_WOULD_BE_HELD("would be held until a recover with --accept-config: {change}"),
     ACLS_WOULD_NOT_SYNC(
             "ACLs would not be synced, and only super users could use the topics", Remedy.ALLOW_DESCRIBE_CLUSTER),
     ACLS_NOT_LISTED("the source's ACLs cannot be listed: {reason}"),
@@ -325,7 +328,7 @@ public enum StatusCode {
     STOP_OF_UNKNOWN("the state is unknown for partition {partitions}", Remedy.FORCE),
     STOP_OF_UNALIGNED("the log is not known to be aligned with the source in partition {partitions}", Remedy.FORCE),
     STOP_OF_RECOPY(
-            "the topic is being recopied and is not known to have caught up; if its previous records were already truncated, kagami ledger --mirror {mirror} lists their salvage files",
+            "the topic is being recopied and is not known to have caught up; if its previous records were already truncated, `kagami ledger --mirror {mirror}` lists their salvage files",
             Remedy.FORCE),
     STOP_PENDING(
             "the stop is recorded and still in progress; not all partitions are writable yet< ({partitions})><; {disks}><. {quorum}>"),
@@ -334,7 +337,7 @@ public enum StatusCode {
     DRAIN_OF_FAILED(
             "the topic cannot be drained because mirroring has failed for partition {partitions}",
             Remedy.RECOVER_OR_STOP),
-    NOT_DRAINED("the topic was not drained within {seconds} s and is still mirrored: {reason}"),
+    NOT_DRAINED("the topic was not drained within {seconds} s and is still mirrored: {reason}", Remedy.DRAIN_AGAIN),
     STOPPED_FIRST("the topic was not drained because another command stopped it first; see its receipt"),
     SUPERSEDED("the topic was changed after this operation began", Remedy.REPEAT),
     OPERATION_EXPIRED("the operation expired before it changed this topic", Remedy.REPEAT);

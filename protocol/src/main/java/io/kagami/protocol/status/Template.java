@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Fills in sentences. {@code {name}} stands for a value, and a part in angle brackets is omitted unless its value is present. */
+/** Fills in sentences. {@code {name}} stands for a value, and a part in angle brackets is omitted unless its value is present. A part in backticks is a {@link CommandText}. */
 final class Template {
     private static final Pattern SLOT = Pattern.compile("\\{(\\w+)}|<([^{]*)\\{(\\w+)}([^>]*)>");
 
@@ -21,8 +21,17 @@ final class Template {
                 .toList();
     }
 
-    /** Takes one pass, so a value is never read as a template. */
     static String fill(String template, Map<String, String> values) {
+        StringBuilder text = new StringBuilder();
+        String[] parts = template.split("`", -1);
+        for (int i = 0; i < parts.length; i++) {
+            text.append(i % 2 == 0 ? fillSlots(parts[i], values) : CommandText.fill(parts[i], values));
+        }
+        return text.toString();
+    }
+
+    /** Takes one pass, so a value is never read as a template. */
+    static String fillSlots(String template, Map<String, String> values) {
         return SLOT.matcher(template).replaceAll(slot -> {
             if (slot.group(1) != null) {
                 return Matcher.quoteReplacement(values.getOrDefault(slot.group(1), "?"));

@@ -60,8 +60,38 @@ class NoticeTest {
 
     @Test
     void aRemedySelectsOnlyItsTopic() {
-        assertThat(Remedy.RECOVER.command("m", "t")).isEqualTo("kagami mirrors --recover --mirror m --topics t");
+        assertThat(Remedy.RECOVER.command("m", "t")).isEqualTo("kagami mirrors recover m --topics t");
         assertThat(Remedy.RECOVER.command("m", "pay.eu")).endsWith("--topics 'pay\\.eu'");
         assertThat(Remedy.RECOVER.command("m", "all")).endsWith("--topics '(all)'");
+    }
+
+    @Test
+    void aCommandInASentenceIsEscapedAndTheSentenceIsNot() {
+        assertThat(Template.fill("{topic}: run `x --topics {topic}`", Map.of("topic", "all")))
+                .isEqualTo("all: run x --topics '(all)'");
+        assertThat(StatusCode.ALREADY_MIRRORED.of("m", "-a.b").text())
+                .endsWith("kagami mirrors recover m --topics '(-a\\.b)' --recopy");
+    }
+
+    @Test
+    void aMirrorNameIsOneArgumentAndNeverAnOption() {
+        assertThat(Remedy.RECOVER.command("--recopy", "t")).isEqualTo("kagami mirrors recover --topics t -- --recopy");
+        assertThat(Remedy.READ_LEDGER.text(Map.of("mirror", "-m"))).isEqualTo("Run kagami ledger --mirror=-m");
+        assertThat(CommandText.of("x {mirror}", "it's $a")).isEqualTo("x 'it'\\''s $a'");
+    }
+
+    @Test
+    void everyCommandWithANameIsMarkedAndUsesASubcommand() {
+        for (StatusCode code : StatusCode.values()) {
+            String template = code.template() + ". "
+                    + (code.remedy() == null ? "" : code.remedy().template());
+            assertThat(template).doesNotContainPattern("--(start|stop|drain|recover|resume|describe|check)( |$)");
+            assertThat(template.replaceAll("`[^`]*`", "")).doesNotContainPattern("(--[a-z-]+|kagami mirrors \\w+) \\{");
+        }
+    }
+
+    @Test
+    void theTimeoutOfADrainHasARemedy() {
+        assertThat(StatusCode.NOT_DRAINED.of(30, "lag").remedy()).contains(Remedy.DRAIN_AGAIN);
     }
 }

@@ -167,10 +167,11 @@ public final class Operations {
 
     private void watch(Operation operation) {
         if (operation.idleMs() >= MirrorOperation.IDLE_MS_MAX) {
-            operation.fail(new Refused(
-                    Errors.REQUEST_TIMED_OUT.code(),
-                    "The operation made no progress for " + MirrorOperation.IDLE_MS_MAX / 1000
-                            + " s, and may have changed some topics. Check with --describe, then repeat the command."));
+            operation.fail(
+                    new Refused(
+                            Errors.REQUEST_TIMED_OUT.code(),
+                            "The operation made no progress for " + MirrorOperation.IDLE_MS_MAX / 1000
+                                    + " s, and may have changed some topics. Check with kagami mirrors describe, then repeat the command."));
         } else if (!operation.hasEnded()) {
             mirror.executor().after(POLL_MS, () -> watch(operation));
         }
