@@ -70,6 +70,7 @@ final class CheckAction {
             map.put("partitions", checked.partitions());
             map.put("lagMs", Json.known(checked.lagMs()));
             map.put("maxLagMs", maxLagMs);
+            map.put("offsetsAgeMs", checked.offsetsAgeMs() == null ? null : Json.known(checked.offsetsAgeMs()));
             map.put("findings", FindingLines.json(checked.findings()));
             lines.add(Json.write(map));
         } else {
@@ -77,6 +78,13 @@ final class CheckAction {
                     + Numbers.of(checked.topics(), "topic") + ", " + Numbers.of(checked.partitions(), "partition")
                     + ", lag " + (checked.lagMs() < 0 ? "unknown" : Numbers.seconds(checked.lagMs())) + " (--max-lag "
                     + maxLag() + ").");
+            if (checked.offsetsAgeMs() != null) {
+                lines.add(
+                        checked.offsetsAgeMs() < 0
+                                ? "The age of the group offsets is unknown."
+                                : "Group offsets are up to " + Numbers.seconds(checked.offsetsAgeMs())
+                                        + " old; consumers would repeat the work since.");
+            }
             lines.addAll(FindingLines.section("Reasons", checked.findings(), Severity.ERROR));
             lines.addAll(FindingLines.section("Warnings", checked.findings(), Severity.WARNING));
         }

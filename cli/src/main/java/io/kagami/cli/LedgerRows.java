@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Ledger entries and receipts as tables. Members that are missing show as unknown. */
 final class LedgerRows {
@@ -90,6 +91,15 @@ final class LedgerRows {
             }
         }
         return table;
+    }
+
+    /** Empty if the mirror synced no groups, or an earlier release wrote the receipt. */
+    static Optional<String> offsetsAge(Map<String, Object> receipt) {
+        return Optional.ofNullable((Long) receipt.get("offsetsAgeMs"))
+                .map(ageMs -> text(receipt.get("topic"))
+                        + (ageMs < 0
+                                ? ": the age of the group offsets is unknown"
+                                : ": group offsets were up to " + seconds(ageMs) + " s old"));
     }
 
     /** Of a source that was gone nobody knows what it got in the end. */

@@ -88,7 +88,9 @@ record PlanAction(Wire wire, Screen screen, boolean json) {
         lines.addAll(List.of(
                 "",
                 (problems == 0
-                                ? "No problems found."
+                                ? risksFailover(findings)
+                                        ? "The mirror would work, but a failover is at risk."
+                                        : "No problems found."
                                 : Numbers.of(problems, "problem") + " would keep the mirror from working.")
                         + " Nothing was changed."));
         return lines;
@@ -121,5 +123,9 @@ record PlanAction(Wire wire, Screen screen, boolean json) {
         map.put("bytes", Json.known(topic.bytes()));
         map.put("rule", topic.detail());
         return map;
+    }
+
+    private static boolean risksFailover(List<MirrorFinding> findings) {
+        return findings.stream().map(MirrorFinding::kind).anyMatch(List.of("GROUPS", "REPLICAS")::contains);
     }
 }

@@ -134,20 +134,30 @@ public final class MirrorMessages {
         }
     }
 
-    /** Answer of Create, Delete, Start, Stop, Pause, Resume. {@code warnings} are sentences for the operator. */
+    /** Answer of Create, Delete, Start, Stop, Pause, Resume. {@code warnings} are sentences for the operator; {@code notices} repeats those that have a code. */
     public record MirrorResponse(
             short errorCode,
             @Nullable String errorMessage,
             List<TopicResult> topics,
             List<String> warnings,
-            @Tag(0) String operationId)
+            @Tag(0) String operationId,
+            @Tag(1) List<Notice> notices)
             implements ResponseBody {
+        public MirrorResponse(
+                short errorCode,
+                String errorMessage,
+                List<TopicResult> topics,
+                List<String> warnings,
+                String operationId) {
+            this(errorCode, errorMessage, topics, warnings, operationId, List.of());
+        }
+
         public MirrorResponse(short errorCode, String errorMessage, List<TopicResult> topics, List<String> warnings) {
             this(errorCode, errorMessage, topics, warnings, null);
         }
 
         public MirrorResponse with(List<TopicResult> otherTopics, List<String> otherWarnings) {
-            return new MirrorResponse(errorCode, errorMessage, otherTopics, otherWarnings, operationId);
+            return new MirrorResponse(errorCode, errorMessage, otherTopics, otherWarnings, operationId, notices);
         }
     }
 
@@ -513,15 +523,34 @@ public final class MirrorMessages {
      */
     public record PlannedTopic(String topic, String action, int partitions, long bytes, String detail) {}
 
-    /** @param lagMs the largest of the checked partitions, or -1 if one is unknown */
+    /**
+     * @param lagMs the largest of the checked partitions, or -1 if one is unknown
+     * @param offsetsAgeMs since the group offsets were last synced; -1 if that is unknown, null if the mirror syncs none
+     */
     public record CheckClusterMirrorResponse(
             short errorCode,
             @Nullable String errorMessage,
             int topics,
             int partitions,
             long lagMs,
-            List<MirrorFinding> findings)
-            implements ResponseBody {}
+            List<MirrorFinding> findings,
+            @Tag(0) Long offsetsAgeMs)
+            implements ResponseBody {
+        public CheckClusterMirrorResponse(
+                short errorCode,
+                String errorMessage,
+                int topics,
+                int partitions,
+                long lagMs,
+                List<MirrorFinding> findings) {
+            this(errorCode, errorMessage, topics, partitions, lagMs, findings, null);
+        }
+
+        public CheckClusterMirrorResponse with(String otherMessage, List<MirrorFinding> otherFindings) {
+            return new CheckClusterMirrorResponse(
+                    errorCode, otherMessage, topics, partitions, lagMs, otherFindings, offsetsAgeMs);
+        }
+    }
 
     /** @param ranges what remains to be compared with VerifyMirrorRecords */
     public record VerifyMirrorTopicsResponse(

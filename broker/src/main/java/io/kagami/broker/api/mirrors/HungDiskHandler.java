@@ -146,13 +146,7 @@ public final class HungDiskHandler implements Handler {
         List<MirrorFinding> findings = new ArrayList<>(check.findings());
         Severity severity = blocks ? Severity.ERROR : Severity.WARNING;
         lines.forEach(line -> findings.add(new MirrorFinding(severity, FINDING, null, StatusCode.DISK_HUNG.of(line))));
-        return new CheckClusterMirrorResponse(
-                check.errorCode(),
-                withCause(check.errorCode(), check.errorMessage(), lines),
-                check.topics(),
-                check.partitions(),
-                check.lagMs(),
-                findings);
+        return check.with(withCause(check.errorCode(), check.errorMessage(), lines), findings);
     }
 
     private static MirrorDescription naming(List<String> lines, MirrorDescription mirror) {

@@ -129,8 +129,7 @@ public final class InspectionHandler {
                     FailoverDisks.check(cluster.image(), disks, request.mirror(), selected)
                             .ifPresent(findings::add);
                     findings.addAll(FailoverReplicas.check(cluster.image(), disks, request.mirror(), selected));
-                    return new CheckClusterMirrorResponse(
-                            (short) 0, null, checked.topics(), checked.partitions(), checked.lagMs(), findings);
+                    return checked.with(null, findings);
                 });
     }
 
