@@ -62,9 +62,18 @@ public enum Remedy {
     CHECK_SUPER_USERS("Check that they are also the source's"),
     UNLOCK_TOPICS("Repair the sync, or delete each topic's DENY for User:* with kagami acls"),
     CREATE_CREDENTIALS("Create them with kafka-configs"),
-    START_OR_EXCLUDE("Use kagami mirrors start to mirror them again, or --exclude if they have moved"),
     READ_LEDGER("Run `kagami ledger< --mirror {mirror}>`"),
     MOVE_PRODUCERS("Move the remaining producers to the destination, and copy their records from the source"),
+    RESTORE_OR_EXCLUDE(
+            "After a drill, run kagami mirrors restore on these topics; if they were migrated, move their remaining producers and add them to topics.exclude"),
+    CHOOSE_WRITER(
+            "Restore it on the source after a drill, or start it by name on the destination if its applications have moved"),
+    CHECK_UPSTREAM("Run kagami mirrors check on each upstream mirror, and drain a chain from its origin onwards"),
+    USE_CLASSIC_PROTOCOL(
+            "Start these applications on the destination with group.protocol=classic, which resumes from the synced offsets"),
+    USE_CONSUMER_GROUP(
+            "Change these applications to consumer groups before they move, or add the groups to groups.exclude"),
+    RAISE_REPLICATION("Raise {config} on every node"),
     RESTORE_REPLICAS("{steps}"),
     FREE_DISKS("Free the full disks"),
     ADD_REPLICAS("Add replicas with kafka-reassign-partitions.sh, and raise default.replication.factor for new topics"),

@@ -175,7 +175,10 @@ public enum StatusCode {
     GROUPS_GONE("groups gone from the source, whose offsets are kept: {groups}"),
     GROUPS_DESTINATION_ONLY("groups with no known offset on the source: {groups}"),
     GROUPS_DENIED("groups not synced because of a missing ACL: {groups}"),
-    SHARE_GROUPS("share groups are not synced: {groups}"),
+    SHARE_GROUPS("share groups are not synced, and cannot run on the destination: {groups}", Remedy.USE_CONSUMER_GROUP),
+    STREAMS_GROUPS(
+            "these groups use group.protocol=streams, which the destination does not support: {groups}",
+            Remedy.USE_CLASSIC_PROTOCOL),
     OFFSETS_UNKNOWN("the destination's committed offsets are not known: {reason}"),
     OFFSETS_OUTDATED("group offsets may be out of date: their last sync failed"),
     OFFSETS_NOT_SYNCED(
@@ -246,7 +249,20 @@ public enum StatusCode {
     TOPIC_IS_NEW("it is new on the source, and is started at the next metadata refresh"),
     TOPIC_NAME_TAKEN("a destination topic outside this mirror has the same name"),
     TOPIC_NOT_STARTED("mirroring could not be started: {reason}"),
-    TOPICS_STOPPED("stopped, so the lag does not cover newer records on the source", Remedy.START_OR_EXCLUDE),
+    TOPICS_STOPPED("stopped, so newer records on the source are not mirrored", Remedy.RESTORE_OR_EXCLUDE),
+    STOPPED_SOURCE_GROWS("stopped, but the source has received further records", Remedy.RESTORE_OR_EXCLUDE),
+    STOPPED_NOT_COMPARED(
+            "stopped, and it is unknown whether the source has received further records", Remedy.RESTORE_OR_EXCLUDE),
+    OWN_COPIES("skipped, because the source only mirrors these topics and the destination already has them"),
+    COPY_FAILED_OVER(
+            "the source has failed over its copy of this topic, so both clusters accept writes", Remedy.CHOOSE_WRITER),
+    UPSTREAM_MIRROR(
+            "the source is itself a copy: its upstream mirror {upstream} is {state}< with a lag of {lag} records>"),
+    UPSTREAM_BEHIND(
+            "the source is itself a copy and may lack records: its upstream mirror {upstream} is {state}< with a lag of {lag} records>",
+            Remedy.CHECK_UPSTREAM),
+    UPSTREAM_CHAIN("the lag does not cover the mirrors between the clusters {path}", Remedy.CHECK_UPSTREAM),
+    UPSTREAM_UNKNOWN("the state of the source's own mirrors is unknown: {reason}", Remedy.CHECK_UPSTREAM),
     PARTITIONS_NOT_ADDED("increasing the partition count to {count} failed: {reason}"),
     PARTITION_COUNT("the source has {source} partitions, the destination {destination}"),
     PARTITION_STATE("{state}< ({details})>"),
@@ -264,6 +280,12 @@ public enum StatusCode {
     NO_SPARE_REPLICA(
             "the replication factor is not above min.insync.replicas, so the loss of one node can block a failover",
             Remedy.ADD_REPLICAS),
+    NO_SPARE_INTERNAL_REPLICA(
+            "{topic} would be created with too few replicas to tolerate the loss of one node",
+            Remedy.RAISE_REPLICATION),
+    REPLICAS_UNAVAILABLE(
+            "there is no leader, or too few in-sync replicas respond, so a failover would wait",
+            Remedy.CHECK_READINESS),
     REPLICAS_FULL("too few replicas have room for records: {disks}"),
     DISK_HUNG("{disk}"),
     CHECK_UNFINISHED("the check did not finish on node {nodeId}"),
