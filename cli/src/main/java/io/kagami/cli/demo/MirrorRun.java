@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.apache.kafka.common.protocol.Errors;
 
 /** Creates the demo's mirror, starts it and follows it until it has caught up. */
 final class MirrorRun {
@@ -52,6 +53,10 @@ final class MirrorRun {
                     PrivateApi.START_MIRROR_TOPICS,
                     new MirrorTopicsRequest(mirror, List.of("all"), List.of(), List.of()),
                     MirrorResponse.class);
+            // On a busy machine, the new state topic takes longer to load than a command waits.
+            if (started.errorCode() == Errors.COORDINATOR_NOT_AVAILABLE.code() && attempt < START_ATTEMPTS) {
+                continue;
+            }
             wire.check(started.errorCode(), started.errorMessage(), "Cannot start the mirror");
             Optional<TopicResult> refused = started.topics().stream()
                     .filter(topic -> topic.errorCode() != 0)
