@@ -11,16 +11,12 @@ import io.kagami.it.support.Reading;
 import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ProducerState;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -198,7 +194,7 @@ class ExactlyOnceFailoverIT {
         Map<String, Long> sums = new HashMap<>();
         try (StreamsApp app = StreamsApp.start(source.bootstrap(), "source")) {
             sell(source.bootstrap(), 200, sums);
-            awaitTotals(app, source.bootstrap(), sums);
+            app.awaitTotals(sums);
         }
         kagami.startTopics("m", "sales,totals,totals-by-shop-repartition,totals-total-changelog");
         mirrored("sales", "totals", "totals-by-shop-repartition", "totals-total-changelog");
@@ -206,9 +202,9 @@ class ExactlyOnceFailoverIT {
                 .ok();
         try (StreamsApp app = StreamsApp.start(kagami.bootstrap(), "kagami")) {
             sell(kagami.bootstrap(), 100, sums);
-            awaitTotals(app, kagami.bootstrap(), sums);
+            app.awaitTotals(sums);
         }
-        assertThat(totals(kagami.bootstrap()))
+        assertThat(StreamsApp.totals(kagami.bootstrap()))
                 .as("one total for each sale, none twice")
                 .hasSize(300)
                 .doesNotHaveDuplicates();
@@ -216,37 +212,7 @@ class ExactlyOnceFailoverIT {
 
     private static void sell(String bootstrap, int sales, Map<String, Long> sums) {
         try (KafkaProducer<byte[], byte[]> producer = Fill.producer(bootstrap, Map.of())) {
-            for (int i = 1; i <= sales; i++) {
-                String shop = "shop-" + i % 5;
-                producer.send(new ProducerRecord<>("sales", i % 2, null, Fill.bytes(shop + ":" + i)));
-                sums.merge(shop, (long) i, Long::sum);
-            }
+            StreamsApp.sell(producer, sales, sums);
         }
-    }
-
-    private static void awaitTotals(StreamsApp app, String bootstrap, Map<String, Long> sums) {
-        Map<String, Long> seen = new HashMap<>();
-        try (KafkaConsumer<byte[], byte[]> consumer =
-                Reading.consumer(bootstrap, Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed"))) {
-            consumer.assign(List.of(new TopicPartition("totals", 0), new TopicPartition("totals", 1)));
-            Eventually.within(PATIENCE).until(() -> {
-                consumer.poll(Duration.ofMillis(100))
-                        .forEach(each -> seen.put(
-                                new String(each.key(), StandardCharsets.UTF_8),
-                                Long.parseLong(new String(each.value(), StandardCharsets.UTF_8))));
-                app.requireAlive();
-                return seen.equals(sums);
-            });
-        }
-    }
-
-    private static List<String> totals(String bootstrap) {
-        List<String> totals = new ArrayList<>();
-        for (String line : Reading.all(bootstrap, "totals", "read_committed")) {
-            if (line.contains("shop-")) {
-                totals.add(line.substring(line.indexOf("shop-")));
-            }
-        }
-        return totals;
     }
 }

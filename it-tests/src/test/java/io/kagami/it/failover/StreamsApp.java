@@ -2,15 +2,29 @@ package io.kagami.it.failover;
 
 import io.kagami.cli.demo.KafkaJars;
 import io.kagami.it.support.Announce;
+import io.kagami.it.support.Eventually;
+import io.kagami.it.support.Fill;
+import io.kagami.it.support.Reading;
 import io.kagami.it.support.TestDirs;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 
 /** An application with Kafka Streams 4.4.0 and exactly_once_v2 in a process of its own: {@code streams/Totals.java} of the resources. */
 final class StreamsApp implements AutoCloseable {
@@ -18,8 +32,10 @@ final class StreamsApp implements AutoCloseable {
 
     private final Process process;
     private final Path log;
+    private final String bootstrap;
 
-    private StreamsApp(Process process, Path log) {
+    private StreamsApp(Process process, Path log, String bootstrap) {
+        this.bootstrap = bootstrap;
         this.process = process;
         this.log = log;
     }
@@ -50,7 +66,7 @@ final class StreamsApp implements AutoCloseable {
                     .redirectOutput(log.toFile())
                     .start();
             Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly, "end-streams-" + name));
-            return new StreamsApp(process, log);
+            return new StreamsApp(process, log, bootstrap);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (URISyntaxException e) {
@@ -58,7 +74,43 @@ final class StreamsApp implements AutoCloseable {
         }
     }
 
-    void requireAlive() {
+    /** Adds the amounts to {@code sums}. */
+    static void sell(KafkaProducer<byte[], byte[]> producer, int sales, Map<String, Long> sums) {
+        for (int i = 1; i <= sales; i++) {
+            String shop = "shop-" + i % 5;
+            producer.send(new ProducerRecord<>("sales", i % 2, null, Fill.bytes(shop + ":" + i)));
+            sums.merge(shop, (long) i, Long::sum);
+        }
+        producer.flush();
+    }
+
+    void awaitTotals(Map<String, Long> sums) {
+        Map<String, Long> seen = new HashMap<>();
+        try (KafkaConsumer<byte[], byte[]> consumer =
+                Reading.consumer(bootstrap, Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed"))) {
+            consumer.assign(List.of(new TopicPartition("totals", 0), new TopicPartition("totals", 1)));
+            Eventually.within(Duration.ofMinutes(3)).until(() -> {
+                consumer.poll(Duration.ofMillis(100))
+                        .forEach(each -> seen.put(
+                                new String(each.key(), StandardCharsets.UTF_8),
+                                Long.parseLong(new String(each.value(), StandardCharsets.UTF_8))));
+                requireAlive();
+                return seen.equals(sums);
+            });
+        }
+    }
+
+    static List<String> totals(String bootstrap) {
+        List<String> totals = new ArrayList<>();
+        for (String line : Reading.all(bootstrap, "totals", "read_committed")) {
+            if (line.contains("shop-")) {
+                totals.add(line.substring(line.indexOf("shop-")));
+            }
+        }
+        return totals;
+    }
+
+    private void requireAlive() {
         if (!process.isAlive()) {
             throw new AssertionError("the application has ended with " + process.exitValue() + ", see " + log);
         }

@@ -271,6 +271,7 @@ class ClusterStateTest {
                 new ClusterRecord.LeaderEpochRaised(A, 1, 2),
                 new ClusterRecord.MirrorCreated("m", Map.of("k", "v")),
                 new ClusterRecord.SourcePinned("m", "s"),
+                new ClusterRecord.RestoresFinished(List.of(A, B), 7),
                 new ClusterRecord.OperationStored("m", 3, OperationTableTest.running("a", "t")),
                 new ClusterRecord.SourceIdsLearned("m", List.of(new ClusterRecord.SourceId(A, B))),
                 new ClusterRecord.MirrorConfigChanged("m", changes),

@@ -15,6 +15,8 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
@@ -197,5 +199,30 @@ public final class Applications {
                 client.backOff();
             }
         }
+    }
+
+    /** Adds a member that subscribes to the topic and sends no further heartbeat. */
+    public void join(String group, String topic) {
+        heartbeat(new ConsumerGroupHeartbeatRequestData()
+                .setGroupId(group)
+                .setRebalanceTimeoutMs(600_000)
+                .setSubscribedTopicNames(List.of(topic))
+                .setTopicPartitions(List.of()));
+    }
+
+    public void leave(String group) {
+        heartbeat(new ConsumerGroupHeartbeatRequestData().setGroupId(group).setMemberEpoch(-1));
+    }
+
+    private void heartbeat(ConsumerGroupHeartbeatRequestData request) {
+
+        retry(() -> {
+            var response = client.send(
+                    client.coordinator((byte) 0, request.groupId()),
+                    request.setMemberId("member"),
+                    ConsumerGroupHeartbeatResponseData.class);
+            RequestFailed.check(response.errorCode(), response.errorMessage());
+            return response;
+        });
     }
 }

@@ -23,6 +23,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -209,6 +211,43 @@ public final class Claims {
                         value.equals(local.configs().get(key)) || said.contains(key),
                         name + " has another " + key,
                         said));
+    }
+
+    /** For a restore that has ended, while neither the source nor a client has changed anything. The ledger excuses nothing here. */
+    public void checkRestored(String name, String... excludedGroups) {
+        auditor.audit();
+        TopicImage local = auditor.image().topics().get(name);
+        requireRestored(local.configs(), source.configs.getOrDefault(name, Map.of()));
+        for (int partition = 0; partition < local.partitions(); partition++) {
+            SourceLog log = source.log(name, partition);
+            for (int node : local.partition(partition).isr()) {
+                ReplicaLog copy = auditor.log(node, local, partition);
+                requireRestored(difference(local, partition, node), null);
+                requireRestored(
+                        List.copyOf(copy.batches().tailMap(copy.start()).keySet()),
+                        log.history.tailMap(log.start).values().stream()
+                                .filter(batch -> !expired(local, copy, batch))
+                                .map(Batch::base)
+                                .toList());
+            }
+            At at = new At(name, partition);
+            Map<String, List<?>> here = new TreeMap<>();
+            Map<String, List<?>> there = new TreeMap<>();
+            auditor.stores()
+                    .offsets(name, partition)
+                    .forEach((group, commit) -> here.put(group, List.of(commit.offset(), commit.metadata())));
+            source.groups.committed.forEach((group, offsets) -> Optional.ofNullable(offsets.get(at))
+                    .ifPresent(commit -> there.put(group, List.of(commit.offset(), commit.metadata()))));
+            here.keySet().removeAll(Set.of(excludedGroups));
+            requireRestored(here, there);
+        }
+    }
+
+    private void requireRestored(Object actual, Object expected) {
+        auditor.require(
+                Objects.equals(actual, expected),
+                Invariant.COMPLETE_RESTORE,
+                () -> "a restore has left " + actual + " instead of " + expected);
     }
 
     private void checkRecords(TopicImage local, int partition, SourceLog log, String said) {

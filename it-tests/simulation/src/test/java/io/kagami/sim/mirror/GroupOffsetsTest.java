@@ -15,7 +15,6 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
-import io.kagami.sim.client.Client;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.source.SourceGroups;
 import io.kagami.sim.source.SourceLog;
@@ -23,8 +22,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
-import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,31 +69,6 @@ class GroupOffsetsTest {
         return world.committed(group, topic, 0);
     }
 
-    /** Adds a member on the destination that subscribes to t0. */
-    private void join(String group) {
-        heartbeat(new ConsumerGroupHeartbeatRequestData()
-                .setGroupId(group)
-                .setRebalanceTimeoutMs(600_000)
-                .setSubscribedTopicNames(List.of("t0"))
-                .setTopicPartitions(List.of()));
-    }
-
-    private void leave(String group) {
-        heartbeat(new ConsumerGroupHeartbeatRequestData().setGroupId(group).setMemberEpoch(-1));
-    }
-
-    private void heartbeat(ConsumerGroupHeartbeatRequestData request) {
-        Client client = world.applications.client;
-        world.applications.retry(() -> {
-            var response = client.send(
-                    client.coordinator((byte) 0, request.groupId()),
-                    request.setMemberId("member"),
-                    ConsumerGroupHeartbeatResponseData.class);
-            RequestFailed.check(response.errorCode(), response.errorMessage());
-            return response;
-        });
-    }
-
     private void restartWith(String key, String value) {
         ok(world.operator.alter(key, value));
         world.crash(false);
@@ -142,7 +114,7 @@ class GroupOffsetsTest {
     void aGroupWithMembersOnOneTopicIsSyncedForItsOtherTopics() {
         simulate(() -> {
             stop("t0", Permit.DRAIN);
-            join("billing");
+            world.applications.join("billing", "t0");
             commitOnSource("billing", "t1", 20);
             stop("t1", Permit.DRAIN);
             assertThat(offset("billing", "t1")).isEqualTo(20);
@@ -198,12 +170,12 @@ class GroupOffsetsTest {
     @CsvSource({"billing, 5, true", "busy, -1, false"})
     void aGroupWithMembersIsNamedAndSkippedUntilTheyHaveLeft(String group, long before, boolean restart) {
         simulate(() -> {
-            join(group);
+            world.applications.join(group, "t0");
             commitOnSource(group, "t0", 2);
             world.run(ROUND_MS);
             assertThat(offset(group, "t0")).isEqualTo(before);
             assertThat(differences()).singleElement().matches(notice(StatusCode.GROUPS_SKIPPED, "groups", group));
-            leave(group);
+            world.applications.leave(group);
             if (restart) {
                 world.crash(false);
             }
@@ -220,7 +192,7 @@ class GroupOffsetsTest {
             commitOnSource("deleted", "t0", 3);
             world.run(ROUND_MS);
             source.committed.remove("deleted");
-            join("busy\n");
+            world.applications.join("busy\n", "t0");
             commitOnSource("busy\n", "t0", 4);
             world.run(ROUND_MS);
             world.source.stopAll();
@@ -245,7 +217,7 @@ class GroupOffsetsTest {
     @Test
     void eachOffsetInTheReceiptHasItsOwnAge() {
         simulate(() -> {
-            join("billing");
+            world.applications.join("billing", "t0");
             commitOnSource("billing", "t0", 9);
             commitOnSource("current", "t0", 9);
             commitOnDestination("local", 1);
@@ -276,7 +248,7 @@ class GroupOffsetsTest {
             world.awaitEqual();
             assertThat(offset("billing", "t0")).isEqualTo(5);
             commitOnDestination("high", 100_000);
-            join("high");
+            world.applications.join("high", "t0");
             world.source.stopAll();
             assertThat(stop("t0", Permit.DRY_RUN)).doesNotContain("clamped");
             stop("t0");

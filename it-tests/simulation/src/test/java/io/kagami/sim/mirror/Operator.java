@@ -132,6 +132,10 @@ public final class Operator {
         return command(PrivateApi.START_MIRROR_TOPICS, request(topics, permits));
     }
 
+    public MirrorResponse restore(String topics, Permit... permits) {
+        return command(PrivateApi.RESTORE_MIRROR_TOPICS, request(topics, permits));
+    }
+
     public MirrorResponse pause(String topics) {
         return command(PrivateApi.PAUSE_MIRROR_TOPICS, request(topics));
     }

@@ -39,7 +39,8 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 /** Checks the replicas of one destination partition against the source, the ledger and the stored state. */
 final class PartitionAudit {
 
-    private static final Set<Permit> TRUNCATING = EnumSet.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY);
+    private static final Set<Permit> TRUNCATING =
+            EnumSet.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY, Permit.RESTORE);
 
     private final Auditor auditor;
     private final Source source;

@@ -44,6 +44,8 @@ public enum Invariant {
     COMPLETE_DRAIN,
     /** An operation ends once, with the result that its client was told. */
     OPERATIONS,
+    /** After a restore, records, group offsets and configs equal the source's. */
+    COMPLETE_RESTORE,
     /** A stop needs no source, and makes the partitions writable from every state. */
     FAILOVER,
     /** After a passed check, a failover succeeds and loses no more than the check has stated. */

@@ -122,7 +122,8 @@ final class Commands {
     void start() {
         String name = source.anyTopic();
         Permit[] permits = anyPermits();
-        inBackground(() -> noted(operator.start(name, permits)));
+        boolean restores = random.nextInt(3) == 0;
+        inBackground(() -> noted(restores ? operator.restore(name) : operator.start(name, permits)));
     }
 
     void recover() {

@@ -312,6 +312,9 @@ final class MirrorSwarm {
             Phase expected = topic.desired() == Desired.MIRRORING && !copies
                     ? Phase.FAILED
                     : Phase.valueOf(topic.desired().name());
+            if (copies && broken == null && topic.permits().contains(Permit.RESTORE)) {
+                problems.add(topic.name() + " is still being restored");
+            }
             if (copies && topic.partitions() != world.source.logs(topic.name()).size()) {
                 problems.add(topic.name() + " lacks partitions");
             }
