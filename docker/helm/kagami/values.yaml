@@ -1,4 +1,4 @@
-# docs/kubernetes.md has the installation steps.
+# docs/operate/kubernetes.md has the installation steps.
 
 image:
   # Required. Build docker/Dockerfile, and push the image to a registry of yours.

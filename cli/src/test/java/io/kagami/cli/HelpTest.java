@@ -17,9 +17,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Checks the help pages and docs/cli.md against the argument parser. */
+/** Checks the help pages and docs/reference/cli.md against the argument parser. */
 class HelpTest {
-    private static final Path REFERENCE = Path.of("../docs/cli.md");
+    private static final Path REFERENCE = Path.of("../docs/reference/cli.md");
 
     private static CommandLine root() {
         PrintWriter discarded = new PrintWriter(Writer.nullWriter());

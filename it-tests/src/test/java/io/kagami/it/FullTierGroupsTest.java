@@ -70,7 +70,7 @@ class FullTierGroupsTest {
 
     @Test
     void theManualListsEveryGroup() {
-        String page = Checkout.read(Checkout.root().resolve("docs/testing.md"));
+        String page = Checkout.read(Checkout.root().resolve("docs/internals/testing.md"));
         assertThat(PATTERNS.keySet()).allSatisfy(group -> assertThat(page).contains("| `" + group + "` |"));
     }
 

@@ -147,7 +147,7 @@ class HouseRulesTest {
 
     @Test
     void everyDocumentedFailureScenarioHasATest() {
-        String page = Checkout.read(Checkout.root().resolve("docs/failure-scenarios.md"));
+        String page = Checkout.read(Checkout.root().resolve("docs/internals/testing.md"));
         String tests = testSources().stream().map(Checkout::read).collect(Collectors.joining());
         List<String> listed = Pattern.compile("(?m)^\\| (m\\d+) \\|")
                 .matcher(page)

@@ -20,6 +20,10 @@ class ManualTest {
     private static final Pattern CODE_BLOCK = Pattern.compile("(?s)```.*?```");
     private static final Pattern CODE_SPAN = Pattern.compile("`([^`\\n]+)`");
     private static final Pattern RELATIVE_LINK = Pattern.compile("\\]\\((?![a-z]+:)([^)\\s]+)\\)");
+    private static final Pattern PAGE_PATH = Pattern.compile("\\b(docs/[\\w/-]+\\.(md|png)(#[\\w-]+)?)");
+    private static final String[] TEXT_FILES =
+            ".java .md .xml .sh .py .yaml .yml .tpl .json .html .txt .properties .service /kagami Dockerfile .ci/run"
+                    .split(" ");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
     private static final Pattern FIRST_CELL = Pattern.compile("(?m)^\\| ([^|]+) \\|");
     private static final Pattern COMMENT_LINE = Pattern.compile("(?m)^ *(/\\*|\\*|//).*$");
@@ -48,18 +52,47 @@ class ManualTest {
     }
 
     @Test
+    void pathsOfPagesInCodeScriptsAndConfigsResolve() {
+        Path readme = Checkout.root().resolve("README.md");
+        List<String> broken = new ArrayList<>();
+        int paths = 0;
+        for (Path file : Checkout.files(TEXT_FILES)) {
+            for (String path : matches(PAGE_PATH, Checkout.read(file))) {
+                paths++;
+                if (!resolves(readme, path)) {
+                    broken.add(Checkout.name(file) + ": " + path);
+                }
+            }
+        }
+        assertThat(paths).isGreaterThan(30);
+        assertThat(broken).as("broken paths").isEmpty();
+    }
+
+    @Test
+    void theOverviewLinksToEveryPage() {
+        Path overview = Checkout.root().resolve("docs/overview.md");
+        assertThat(Checkout.files(".md"))
+                .filteredOn(page -> page.startsWith(overview.getParent()) && !page.equals(overview))
+                .isNotEmpty()
+                .isSubsetOf(matches(RELATIVE_LINK, prose(overview)).stream()
+                        .map(overview::resolveSibling)
+                        .toList());
+    }
+
+    @Test
     void everyMessageInTheTroubleshootingTablesOccursInTheMainSources() {
         String code = Checkout.files(".java").stream()
                 .filter(file -> Checkout.name(file).contains("/src/main/java/"))
                 .map(file -> COMMENT_LINE.matcher(Checkout.read(file)).replaceAll(""))
                 .map(source -> CONCATENATION.matcher(source).replaceAll(""))
                 .collect(Collectors.joining("\n"));
-        List<String> fragments = matches(FIRST_CELL, prose(Checkout.root().resolve("docs/troubleshooting.md"))).stream()
-                .flatMap(cell -> matches(CODE_SPAN, cell).stream())
-                .toList();
+        List<String> fragments =
+                matches(FIRST_CELL, prose(Checkout.root().resolve("docs/operate/troubleshoot.md"))).stream()
+                        .flatMap(cell -> matches(CODE_SPAN, cell).stream())
+                        .toList();
         assertThat(fragments).hasSizeGreaterThan(10);
         assertThat(fragments.stream().filter(fragment -> !code.contains(fragment)))
-                .as("messages in docs/troubleshooting.md that no main source contains")
+                .as("messages in docs/operate/troubleshoot.md that no main source contains")
                 .isEmpty();
     }
 

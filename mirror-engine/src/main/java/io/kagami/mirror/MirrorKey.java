@@ -11,7 +11,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigDef;
 
-/** One key of a mirror's configuration: its default, and what it is for. {@link MirrorConfig} checks the values; docs/configuration.md is generated from these. */
+/** One key of a mirror's configuration: its default, and what it is for. {@link MirrorConfig} checks the values; docs/reference/configuration.md is generated from these. */
 public enum MirrorKey {
     BOOTSTRAP_SERVERS(
             "bootstrap.servers",

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 
-/** The definition of each broker config. Validation, DescribeConfigs and docs/configuration.md derive from it. */
+/** The definition of each broker config. Validation, DescribeConfigs and docs/reference/configuration.md derive from it. */
 @SuppressWarnings("ImmutableEnumChecker") // ValueRule is deeply immutable
 public enum BrokerKey {
     NODE_ID(

@@ -10,7 +10,7 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.config.SslConfigs;
 
-/** Renders docs/configuration.md from the key definitions. */
+/** Renders docs/reference/configuration.md from the key definitions. */
 final class ConfigReference {
     private static final String TEMPLATE =
             """
@@ -35,7 +35,7 @@ final class ConfigReference {
             ### Listener security
 
             These keys apply to all listeners. The prefix `listener.name.LISTENER.` overrides one for a listener, and `listener.name.LISTENER.MECHANISM.`
-            for one of its SASL mechanisms. A change needs a restart. See [authentication](authentication.md).
+            for one of its SASL mechanisms. A change needs a restart. See [authentication](../operate/security.md#authentication).
 
             | Key | Default | Values | Description |
             |---|---|---|---|
@@ -58,7 +58,7 @@ final class ConfigReference {
             ### TLS and SASL
 
             A mirror knows these Kafka client configs for its connections to the source. Some are refused or have no effect, as the last column states.
-            Files, URLs and classes must be [allowed by the broker](security.md#what-a-mirror-config-cannot-do).
+            Files, URLs and classes must be [allowed by the broker](../mirror/secured-source.md#what-a-mirror-config-cannot-do).
 
             | Key | Type | Restriction |
             |---|---|---|
@@ -135,6 +135,6 @@ final class ConfigReference {
 
     /** Escapes Markdown emphasis outside code spans. */
     private static String prose(String text) {
-        return text.replaceAll("[*_](?=[^`]*(`[^`]*`[^`]*)*$)", "\\\\$0");
+        return text.replaceAll("[*_](../?=[^`]*(`[^`]*`[^`]*)*$)", "\\\\$0");
     }
 }

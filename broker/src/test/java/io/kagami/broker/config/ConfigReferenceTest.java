@@ -12,9 +12,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Checks that docs/configuration.md is current. With {@code -Dkagami.docs.update=true} it regenerates the page first. */
+/** Checks that docs/reference/configuration.md is current. With {@code -Dkagami.docs.update=true} it regenerates the page first. */
 class ConfigReferenceTest {
-    private static final Path PAGE = Path.of("..", "docs", "configuration.md");
+    private static final Path PAGE = Path.of("..", "docs", "reference", "configuration.md");
 
     @BeforeAll
     static void regenerateOnRequest() throws IOException {

@@ -36,7 +36,7 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 
-/** Nodes join a running cluster, as docs/cluster.md describes. */
+/** Nodes join a running cluster, as docs/operate/cluster.md describes. */
 @FullTier
 class ClusterGrowthIT {
     private static final List<String> FIXTURE_TOPICS = List.of("local", "running", "paused", "stopped");

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 /** Follows the guide to a lost majority on three secured nodes. The application has a SCRAM credential and only the ACLs that the mirror syncs. */
 @FullTier
 class LostMajorityIT {
-    private static final String GUIDE = "docs/cluster.md";
+    private static final String GUIDE = "docs/operate/repair.md";
     private static final String RECOVER = "kagami storage recover --config kagami.properties";
     private static final String ORDERS = "orders";
     private static final String INVOICES = "invoices";

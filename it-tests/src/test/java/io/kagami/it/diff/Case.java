@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * A few requests in order. The files in {@code resources/diff} hold them; their syntax is described in docs/differential-tests.md.
+ * A few requests in order. The files in {@code resources/diff} hold them; their syntax is described in docs/internals/testing.md.
  *
  * @param place file and line
  */

@@ -62,7 +62,7 @@ class ReadmeIT {
             assertThat(ran).isGreaterThanOrEqualTo(4);
             assertThat(kagami.states("from-prod")).containsEntry("orders-0", "STOPPED");
             kagami.sigterm();
-            adopt(commands("docs/adoption.md"), kagami);
+            adopt(commands("docs/mirror/failback.md"), kagami);
         }
     }
 
@@ -83,8 +83,9 @@ class ReadmeIT {
 
     /** The directory of a stopped broker is ours here; that of a Kafka has {@code AdoptIT}. */
     private static void adopt(List<String> commands, KagamiProcess stopped) throws IOException {
-        List<String> adopting =
-                commands.stream().filter(command -> command.startsWith(ADOPT)).toList();
+        List<String> adopting = commands.stream()
+                .filter(command -> command.startsWith(ADOPT) && command.contains("/etc/kafka/"))
+                .toList();
         assertThat(adopting).hasSizeGreaterThanOrEqualTo(2);
         try (KagamiProcess other = KagamiProcess.stopped("readme-adopts", Map.of())) {
             for (String command : adopting) {

@@ -38,7 +38,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
-/** A disaster as a user lives it, following docs/disaster-recovery.md: the source dies under load, work goes on here, and it goes back both ways. */
+/** A disaster as a user lives it, following docs/mirror/failover-runbook.md: the source dies under load, work goes on here, and it goes back both ways. */
 @FullTier
 class DisasterIT {
     private static final String TOPIC = "orders";
@@ -142,8 +142,9 @@ class DisasterIT {
 
     /** A line of the disaster recovery guide, run as it is there but for the names in pairs that follow. */
     private static Cli.Result step(String line, KagamiProcess at, String... real) {
-        assertThat(Checkout.read(Checkout.root().resolve("docs/disaster-recovery.md"))
-                        .lines()
+        assertThat(Stream.of("docs/mirror/failover-runbook.md", "docs/mirror/failback.md")
+                        .flatMap(page ->
+                                Checkout.read(Checkout.root().resolve(page)).lines())
                         .map(String::strip))
                 .as("the disaster recovery guide")
                 .contains(line);

@@ -12,8 +12,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The metric catalogue agrees with the sources, the manual, the alert rules and the dashboard. */
 class MonitoringFilesTest {
-    private static final String MANUAL = "docs/monitoring.md";
-
     private static List<String> matches(String text, String pattern) {
         return Pattern.compile(pattern)
                 .matcher(text)
@@ -28,9 +26,9 @@ class MonitoringFilesTest {
 
     @Test
     void theManualListsEveryMetricAndEveryAlertOnce() {
-        assertThat(matches(read(MANUAL), "(?m)^\\| `(kagami_\\w+)"))
+        assertThat(matches(read("docs/reference/metrics.md"), "(?m)^\\| `(kagami_\\w+)"))
                 .containsExactlyInAnyOrderElementsOf(MetricCatalogue.names());
-        assertThat(matches(read(MANUAL), "(?m)^\\| `(Kagami\\w+)"))
+        assertThat(matches(read("docs/operate/monitor.md"), "(?m)^\\| `(Kagami\\w+)"))
                 .isNotEmpty()
                 .containsExactlyElementsOf(matches(read("docker/alerts.yml"), "- alert: (\\w+)"));
     }

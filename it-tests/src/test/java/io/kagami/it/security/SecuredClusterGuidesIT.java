@@ -46,8 +46,9 @@ import org.junit.jupiter.api.Test;
  */
 @FullTier
 class SecuredClusterGuidesIT {
-    private static final String MIGRATION = "docs/migration.md";
-    private static final String DISASTER = "docs/disaster-recovery.md";
+    private static final String MIGRATION = "docs/mirror/migrate.md";
+    private static final String DISASTER = "docs/mirror/failover-runbook.md";
+    private static final String FAILBACK = "docs/mirror/failback.md";
     private static final String ORDERS = "orders";
     private static final String INVOICES = "invoices";
     private static final int PARTITIONS = 3;
@@ -215,7 +216,7 @@ class SecuredClusterGuidesIT {
                 .ok();
         create(primary, "dr", dr.client("admin").with("groups.sync.interval.ms", "1000"))
                 .ok();
-        step(DISASTER, "kagami mirrors --start --mirror dr --topics orders", primary)
+        step(FAILBACK, "kagami mirrors --start --mirror dr --topics orders", primary)
                 .ok();
         consumeAll(appOnProd, ORDERS);
         produce(appOnProd, ORDERS, RECORDS, 10);
@@ -249,7 +250,7 @@ class SecuredClusterGuidesIT {
     private void failBack(SecuredCluster dr, SecuredCluster primary) throws IOException {
         produce(dr.client("app"), ORDERS, RECORDS, 10);
         assertMirrored(dr.nodes().bootstrap(), primary);
-        step(DISASTER, "kagami mirrors --stop --mirror dr --topics orders --drain", primary)
+        step(FAILBACK, "kagami mirrors --stop --mirror dr --topics orders --drain", primary)
                 .ok();
         produce(primary.client("app"), ORDERS, RECORDS, 10);
         consumeAll(primary.client("app"), ORDERS);
@@ -261,12 +262,12 @@ class SecuredClusterGuidesIT {
         send(dr.client("app"), ORDERS, List.of("stray-0", "stray-1", "stray-2"), 10);
         create(dr, "back", primary.client("admin")).ok();
         String start = "kagami mirrors --start --mirror back --topics orders";
-        Cli.Result refused = step(DISASTER, start, dr);
+        Cli.Result refused = step(FAILBACK, start, dr);
         assertThat(refused.exitCode()).as("%s", refused).isEqualTo(1);
         assertThat(refused.err()).contains("destination records would be truncated");
-        step(DISASTER, start + " --truncate-local", dr).ok();
+        step(FAILBACK, start + " --truncate-local", dr).ok();
         assertMirrored(primary.nodes().bootstrap(), dr);
-        assertThat(step(DISASTER, "kagami ledger --mirror back", dr).ok().out()).contains("FAILBACK_CUT");
+        assertThat(step(FAILBACK, "kagami ledger --mirror back", dr).ok().out()).contains("FAILBACK_CUT");
         step(MIGRATION, "kagami mirrors --delete --mirror prod", dr).ok();
         try (Operator operator = new Operator(dr.client("admin", 2))) {
             assertThat(operator.receipts(INVOICES)).hasSize(1);

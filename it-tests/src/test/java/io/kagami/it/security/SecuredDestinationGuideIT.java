@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Runs the commands of docs/secured-destination.md with Kafka 4.4's tools. */
+/** Runs the commands of docs/operate/security.md with Kafka 4.4's tools. */
 @FullTier
 class SecuredDestinationGuideIT {
     private static final Pattern CODE_BLOCK =
@@ -63,7 +63,7 @@ class SecuredDestinationGuideIT {
         KafkaTools.install(dir.resolve("kafka-acls.sh"), jars, "org.apache.kafka.tools.AclCommand");
 
         StringBuilder printed = new StringBuilder();
-        Matcher block = CODE_BLOCK.matcher(Checkout.read(Checkout.root().resolve("docs/secured-destination.md"))
+        Matcher block = CODE_BLOCK.matcher(Checkout.read(Checkout.root().resolve("docs/operate/security.md"))
                 .replace("dr.example.com:9093", address));
         while (block.find()) {
             if (block.group(1) != null) {

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Follows docs/secured-source.md against Kafka 3.9.1: a shell runs the page's code blocks with only the two addresses replaced. */
+/** Follows docs/mirror/secured-source.md against Kafka 3.9.1: a shell runs the page's code blocks with only the two addresses replaced. */
 class SecuredSourceGuideIT {
     private static final Pattern CODE_BLOCK = Pattern.compile("(?s)```(\\w+)\n(.*?)```");
     private static final List<String> TOPICS = List.of("orders", "payments");
@@ -114,7 +114,7 @@ class SecuredSourceGuideIT {
 
     /** Runs the code blocks of a numbered section and returns what they printed. */
     private String follow(int step, String password) throws IOException {
-        String section = Checkout.read(Checkout.root().resolve("docs/secured-source.md"))
+        String section = Checkout.read(Checkout.root().resolve("docs/mirror/secured-source.md"))
                 .split("(?m)^## ")[step]
                 .replace("prod-kafka:9093", source.endpoint("SASL_SSL").address())
                 .replace("localhost:9092", kagami.process().bootstrap());

@@ -29,14 +29,14 @@ public record Scraped(String text) {
 
     /** Every family has a help text and is in the manual. */
     public void assertDocumented() {
-        String manual = Checkout.read(Checkout.root().resolve("docs/monitoring.md"));
+        String manual = Checkout.read(Checkout.root().resolve("docs/reference/metrics.md"));
         assertThat(families()).isNotEmpty().doesNotHaveDuplicates().allSatisfy(family -> {
             assertThat(text.lines().filter(line -> line.matches("# HELP " + family + " \\S.*")))
                     .as("help of %s", family)
                     .hasSize(1);
             assertThat(manual.contains("`" + family + "`")
                             || MetricCatalogue.names().contains(family))
-                    .as("docs/monitoring.md lists %s", family)
+                    .as("docs/reference/metrics.md lists %s", family)
                     .isTrue();
         });
     }

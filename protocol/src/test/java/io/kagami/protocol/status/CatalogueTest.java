@@ -48,9 +48,9 @@ class CatalogueTest {
 
     @Test
     void theManualListsEveryCodeWithItsCauseAndRemedy() throws IOException {
-        List<String> page = Files.readAllLines(Path.of("..", "docs", "troubleshooting.md"));
+        List<String> page = Files.readAllLines(Path.of("..", "docs", "reference", "status-codes.md"));
 
-        assertThat(page.subList(page.indexOf("## Status codes"), page.size()))
+        assertThat(page)
                 .filteredOn(line -> line.startsWith("| `"))
                 .containsExactlyElementsOf(
                         Stream.of(StatusCode.values()).map(CatalogueTest::row).toList());
