@@ -33,6 +33,13 @@ import java.util.stream.Collectors;
 
 /** Builds the response to describe. A number that is not known is -1, never 0. Used on the mirror's loop only. */
 final class Descriptions {
+    /** The notes that only repeat that the whole source is unreachable. */
+    private static final List<StatusCode> OUTAGE_SYMPTOMS = List.of(
+            StatusCode.SOURCE_UNREACHABLE,
+            StatusCode.BROKER_UNREACHABLE,
+            StatusCode.BROKER_NOT_RESPONDING,
+            StatusCode.STALL_SOURCE_UNREACHABLE);
+
     private final MirrorContext mirror;
     private final SourceCluster source;
 
@@ -87,6 +94,9 @@ final class Descriptions {
                 statuses,
                 part -> part.phase() == Phase.MIRRORING && part.log().isEmpty() ? offline : null);
         addShared(notes, statuses, part -> part.stall().orElse(null));
+        if (source.state().is(StatusCode.SOURCE_UNREACHABLE)) {
+            notes.removeIf(note -> OUTAGE_SYMPTOMS.stream().anyMatch(note::is));
+        }
         return notes;
     }
 

@@ -8,6 +8,7 @@ import io.kagami.protocol.client.AnswerLost;
 import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import io.kagami.protocol.client.ClusterUnreachable;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.Node;
@@ -58,7 +59,7 @@ public final class SourceCluster {
     private String pinned;
     private String wrongClusterId;
     private long unreachableSinceMs = -1;
-    private String unreachableWhy;
+    private Throwable unreachableWhy;
     /** Whether the source's address leads to the destination cluster. */
     private boolean itself;
 
@@ -114,8 +115,13 @@ public final class SourceCluster {
             if (!(failure instanceof UnusableListing)) {
                 unreachable(failure);
             }
-            failed.accept(failure);
+            failed.accept(ofSource(failure));
         });
+    }
+
+    /** An operator who gets the failure from a command would otherwise take it for the destination's. */
+    private static Throwable ofSource(Throwable failure) {
+        return failure instanceof ClusterUnreachable all ? all.ofSource() : failure;
     }
 
     /**
@@ -426,7 +432,7 @@ public final class SourceCluster {
     }
 
     void sendToAny(ApiMessage request, Consumer<Reply> ok, Consumer<Throwable> failed) {
-        mirror.onLoop(client.sendToAny(request), ok, failed);
+        mirror.onLoop(client.sendToAny(request), ok, failure -> failed.accept(ofSource(failure)));
     }
 
     public void connect(int node, Consumer<Connection> ok, Consumer<Throwable> failed) {
@@ -461,7 +467,7 @@ public final class SourceCluster {
                     .addKeyValue("reason", Texts.reason(why))
                     .log("No connection to the source; retrying");
         }
-        unreachableWhy = Texts.reason(why);
+        unreachableWhy = why;
     }
 
     private Notice itself() {
@@ -481,7 +487,10 @@ public final class SourceCluster {
             return itself();
         }
         if (unreachableSinceMs >= 0) {
-            return StatusCode.SOURCE_UNREACHABLE.of(Instant.ofEpochMilli(unreachableSinceMs), unreachableWhy);
+            Instant since = Instant.ofEpochSecond(unreachableSinceMs / 1000);
+            return unreachableWhy instanceof ClusterUnreachable all
+                    ? StatusCode.SOURCE_UNREACHABLE.of(since, all.faults()).with("advice", all.remedy())
+                    : StatusCode.SOURCE_UNREACHABLE.of(since, Texts.reason(unreachableWhy));
         }
         return (respondedAtMs < 0 ? StatusCode.CONNECTING : StatusCode.CONNECTED).of();
     }

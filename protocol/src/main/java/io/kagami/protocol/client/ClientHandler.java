@@ -261,7 +261,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
         if (first != null && Platform.nanoTime() - first.deadlineNanos() >= 0) {
             close(
                     "no response to " + Messages.nameOf(first.apiKey()) + " within "
-                            + timeout(first.apiKey()).toMillis() + " ms: timed out; " + ConnectionFaults.TIMEOUT_REMEDY,
+                            + timeout(first.apiKey()).toMillis() + " ms: timed out. " + ConnectionFaults.TIMEOUT_REMEDY,
                     null);
         } else if (!held.isEmpty()) {
             if (Platform.nanoTime() - held.peek().entry().deadlineNanos() >= 0) {
@@ -310,7 +310,7 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
     private String explain(Throwable error) {
         // With TLS 1.3, a rejected client certificate is reported after the client has finished its handshake.
         if (!versionsReceived && Causes.find(error, SSLException.class).isPresent()) {
-            return ConnectionFaults.ofTls(node, error);
+            return ConnectionFaults.ofTls(node, error).text();
         }
         String message = error.getMessage() == null ? error.toString() : error.getMessage();
         return versionsReceived && error instanceof MalformedFrame ? message : message + hint();

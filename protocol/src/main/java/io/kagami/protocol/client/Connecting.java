@@ -4,6 +4,7 @@ import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.ApiVersionsAnswer;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Transports;
+import io.kagami.protocol.client.ConnectionFaults.Fault;
 import io.kagami.protocol.codec.FrameDecoder;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.security.ChannelSecurity;
@@ -157,7 +158,7 @@ final class Connecting {
         ClientHandler handler = new ClientHandler(node, security, options);
         ChannelFuture connecting = bootstrap(handler).connect(new InetSocketAddress(address, node.port()));
         Attempt attempt = new Attempt(address, handler, connecting.channel());
-        attempt.step = "connecting to " + address.getHostAddress() + " port " + node.port();
+        attempt.step = "opening the TCP connection";
         pending.add(attempt);
         connecting.addListener(done -> {
             if (done.isSuccess()) {
@@ -248,7 +249,8 @@ final class Connecting {
             int lower = range == null ? 0 : Math.min(range.maxVersion(), version - 1);
             askVersions(attempt, (short) Math.max(0, lower));
         } else if (error != Errors.NONE) {
-            handshakeFailed(attempt, closed("ApiVersions returned " + error + ": " + error.message(), null));
+            handshakeFailed(
+                    attempt, closed(new Fault("ApiVersions returned " + error + ": " + error.message(), null), null));
         } else {
             host.responded(attempt.address);
             pending.remove(attempt);
@@ -319,20 +321,28 @@ final class Connecting {
 
     private void timedOut(long timeoutMs) {
         fail(
-                "timed out, no connection within " + timeoutMs + " ms ("
-                        + (pending.isEmpty() ? step : pending.get(0).step) + "); " + ConnectionFaults.TIMEOUT_REMEDY
-                        + (handshakeFailure == null ? "" : "; at another address: " + handshakeFailure.getMessage()),
+                new Fault(
+                        "timed out, no connection within " + timeoutMs + " ms ("
+                                + (pending.isEmpty() ? step : pending.get(0).step) + ")"
+                                + (handshakeFailure == null
+                                        ? ""
+                                        : "; at another address: " + handshakeFailure.getMessage()),
+                        ConnectionFaults.TIMEOUT_REMEDY),
                 null);
     }
 
     private void fail(String why, Throwable error) {
+        fail(new Fault(why, null), error);
+    }
+
+    private void fail(Fault why, Throwable error) {
         if (result.completeExceptionally(closed(why, Causes.of(error)))) {
             abandonAttempts();
         }
     }
 
-    private ConnectionClosed closed(String why, Throwable cause) {
-        return new ConnectionClosed("no connection to " + node + ": " + why, cause);
+    private ConnectionClosed closed(Fault why, Throwable cause) {
+        return new ConnectFailed(node, why, cause);
     }
 
     private static String softwareVersion() {

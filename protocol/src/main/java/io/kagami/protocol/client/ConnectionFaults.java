@@ -17,61 +17,76 @@ import javax.net.ssl.SSLException;
 
 /** Explains a failed connection attempt to an operator: the cause, then the remedy. */
 final class ConnectionFaults {
-    static final String TIMEOUT_REMEDY = "check the address, firewalls and routes, and that the broker is responsive";
+    static final String TIMEOUT_REMEDY = "Check the address, firewalls and routes, and that the broker is responsive";
 
     private static final String CLIENT_CERTIFICATE = "ssl.keystore.location or ssl.keystore.key";
 
     private ConnectionFaults() {}
 
+    /** @param remedy a sentence; null if there is none, or the reason includes it */
+    record Fault(String reason, String remedy) {
+        String text() {
+            return remedy == null ? reason : reason + ". " + remedy;
+        }
+    }
+
     /** For a failure before the TCP connection exists. */
-    static String ofSocket(Node node, Throwable error) {
-        String origin = node.id() < 0 ? "the bootstrap address" : "advertised.listeners of that broker";
+    static Fault ofSocket(Node node, Throwable error) {
+        String origin = node.id() < 0 ? "the bootstrap address" : "advertised.listeners";
         String message = Causes.rootMessage(error);
         if (Causes.find(error, SecurityFault.class).isPresent()) {
-            return message;
+            return new Fault(message, null);
         }
         if (Causes.find(error, UnknownHostException.class).isPresent()) {
-            return "cannot resolve " + node.host() + ": the name is not known; check DNS and " + origin;
+            return new Fault("cannot resolve the host name", "Check DNS and " + origin);
         }
         if (Causes.find(error, ConnectTimeoutException.class).isPresent()) {
-            return "cannot connect: timed out; " + TIMEOUT_REMEDY;
+            return new Fault("timed out", TIMEOUT_REMEDY);
         }
         if (Causes.find(error, NoRouteToHostException.class).isPresent()) {
-            return "cannot connect: no route to the host; check the network and " + origin;
+            return new Fault("no route to the host", "Check the network and " + origin);
         }
         // The native transport puts the name of its system call before the operating system's text.
-        return "cannot connect: " + message.replaceFirst(".*\\): ", "").toLowerCase(Locale.ROOT)
-                + "; check that the broker is running and reachable, and " + origin;
+        return new Fault(
+                message.replaceFirst(".*\\): ", "").toLowerCase(Locale.ROOT),
+                "Check that the brokers are running and that " + origin + " is correct");
     }
 
     /** For a failed TLS handshake. */
-    static String ofTls(Node node, Throwable error) {
+    static Fault ofTls(Node node, Throwable error) {
         String message = Printable.text(Causes.rootMessage(error));
         if (Causes.find(error, CertificateExpiredException.class).isPresent()) {
-            return "the broker's certificate has expired (" + message + "); renew it, or correct this machine's clock";
+            return new Fault(
+                    "the broker's certificate has expired: " + message, "Renew it, or correct this machine's clock");
         }
         if (Causes.find(error, CertificateNotYetValidException.class).isPresent()) {
-            return "the broker's certificate is not valid yet (" + message + "); check this machine's clock";
+            return new Fault("the broker's certificate is not valid yet: " + message, "Check this machine's clock");
         }
         if (Causes.find(error, CertificateException.class).isPresent()) {
             // Only the JDK's host name check throws the base class without a cause.
             List<Throwable> causes = Causes.chain(error);
             return causes.get(causes.size() - 1).getClass() == CertificateException.class
-                    ? "the broker's certificate does not match the host name " + node.host() + " (" + message
-                            + "); connect by a name in the certificate, or reissue the certificate"
-                    : "the broker's certificate is not trusted (" + message
-                            + "); add its CA to ssl.truststore.location or ssl.truststore.certificates";
+                    ? new Fault(
+                            "the broker's certificate does not match the host name " + node.host() + ": " + message,
+                            "Connect by a name in the certificate, or reissue the certificate")
+                    : new Fault(
+                            "the broker's certificate is not trusted: " + message,
+                            "Add its CA to ssl.truststore.location or ssl.truststore.certificates");
         }
         if (Causes.find(error, SSLException.class)
                 .filter(cause -> !(cause instanceof NotSslRecordException))
                 .isEmpty()) {
-            return "the peer did not complete a TLS handshake; if the listener does not use TLS, set security.protocol to PLAINTEXT or SASL_PLAINTEXT";
+            return new Fault(
+                    "the peer did not complete a TLS handshake",
+                    "If the listener does not use TLS, set security.protocol to PLAINTEXT or SASL_PLAINTEXT");
         }
         // Neither TLS provider exposes the code of an alert.
-        return "the TLS handshake failed (" + message + "); if the broker requires a client certificate, set "
-                + CLIENT_CERTIFICATE
-                + " to a valid one that it trusts, with the matching key; otherwise check ssl.enabled.protocols and"
-                + " ssl.cipher.suites, or set ssl.provider=SunJSSE for an Ed25519 broker certificate";
+        return new Fault(
+                "the TLS handshake failed: " + message,
+                "If the broker requires a client certificate, set "
+                        + CLIENT_CERTIFICATE
+                        + " to a valid one that it trusts, with the matching key; otherwise check ssl.enabled.protocols and"
+                        + " ssl.cipher.suites, or set ssl.provider=SunJSSE for an Ed25519 broker certificate");
     }
 
     /**

@@ -27,7 +27,6 @@ import org.apache.kafka.common.protocol.Errors;
 public final class NettyClusterClient implements ClusterClient {
     private static final short FIND_COORDINATOR = 10;
     private static final short COORDINATOR_BATCHED_FROM = 4;
-    private static final int FAILURE_TEXT_MAX = 800;
 
     private final ClientOptions options;
     private final EventLoopGroup group;
@@ -185,25 +184,27 @@ public final class NettyClusterClient implements ClusterClient {
      */
     private <T> CompletableFuture<T> onAny(Function<NettyConnection, CompletableFuture<T>> call, boolean again) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        tryNext(candidates(), 0, new StringBuilder(), call, again, result);
+        tryNext(candidates(), 0, new ArrayList<>(), call, again, result);
         return result;
     }
 
     private <T> void tryNext(
             List<BrokerLine> lines,
             int at,
-            StringBuilder failures,
+            List<Throwable> failures,
             Function<NettyConnection, CompletableFuture<T>> call,
             boolean again,
             CompletableFuture<T> result) {
         if (at == lines.size() || closed) {
-            String why = closed ? "this client has been closed" : "no broker is reachable: " + failures;
-            result.completeExceptionally(new ConnectionClosed(why, null));
+            result.completeExceptionally(
+                    closed
+                            ? new ConnectionClosed("this client has been closed", null)
+                            : ClusterUnreachable.of(failures));
             return;
         }
         lines.get(at).shared().whenComplete((connection, refused) -> {
             if (refused != null) {
-                note(failures, refused);
+                failures.add(Causes.of(refused));
                 tryNext(lines, at + 1, failures, call, again, result);
                 return;
             }
@@ -213,21 +214,13 @@ public final class NettyClusterClient implements ClusterClient {
                         unwanted.close();
                     }
                 } else if (again && Causes.of(error) instanceof ConnectionClosed) {
-                    note(failures, error);
+                    failures.add(Causes.of(error));
                     tryNext(lines, at + 1, failures, call, again, result);
                 } else {
                     result.completeExceptionally(Causes.of(error));
                 }
             });
         });
-    }
-
-    /** The text is bounded: the brokers of a large cluster usually fail for the same reason. */
-    private static void note(StringBuilder failures, Throwable error) {
-        String message = Causes.of(error).getMessage();
-        if (failures.length() < FAILURE_TEXT_MAX) {
-            failures.append(failures.isEmpty() ? "" : "; ").append(message);
-        }
     }
 
     /** Open connections first, then those that may be tried at once, in random order within each; each address once. */

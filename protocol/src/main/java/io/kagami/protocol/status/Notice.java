@@ -67,7 +67,11 @@ public record Notice(String code, Map<String, String> values) {
 
     /** The cause, followed by the remedy if there is one. */
     public String text() {
-        return cause() + remedy().map(remedy -> ". " + remedy.text(values)).orElse("");
+        return cause()
+                + remedy().map(remedy -> remedy.text(values))
+                        .filter(text -> !text.isEmpty())
+                        .map(text -> ". " + text)
+                        .orElse("");
     }
 
     public static String join(Collection<Notice> notices) {

@@ -31,6 +31,8 @@ public enum Remedy {
     STOP_REVERSE_MIRROR("Stop the topic in that mirror first", "recover {mirror} --topics {topic}"),
     BREAK_LOOP("Stop one of these mirrors first", "recover {mirror} --topics {topic}"),
     ALLOW_READ("Add a READ ACL for the mirror's principal", "recover {mirror} --topics {topic}"),
+    /** The advice depends on the connection fault, and is absent if the reason includes it. */
+    CHECK_SOURCE("<{advice}>"),
     CHECK_LOG("See the server log", "recover {mirror} --topics {topic}"),
     CHECK_SOURCE_LOG(
             "See the source broker's log; the fetch is retried until it succeeds", "recover {mirror} --topics {topic}"),

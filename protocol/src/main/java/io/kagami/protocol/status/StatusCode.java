@@ -12,7 +12,7 @@ public enum StatusCode {
     // Source states
     CONNECTED("connected"),
     CONNECTING("connecting"),
-    SOURCE_UNREACHABLE("no connection to the source since {since}: {reason}"),
+    SOURCE_UNREACHABLE("the source has been unreachable since {since}: {reason}", Remedy.CHECK_SOURCE),
     WRONG_CLUSTER(
             "the source cluster id is {clusterId}, but this mirror is pinned to {pinnedId}", Remedy.CORRECT_ADDRESS),
     SOURCE_IS_DESTINATION(

@@ -117,8 +117,10 @@ class NettyClusterClientTest {
         try (NettyClusterClient client = client(one, two)) {
             assertThat(failure(client.metadata(null)))
                     .isInstanceOf(ConnectionClosed.class)
-                    .hasMessageContaining(one + ": cannot connect: connection refused")
-                    .hasMessageContaining(two + ": cannot connect: connection refused");
+                    .hasMessageContainingAll(one.toString(), two.toString())
+                    .message()
+                    .containsOnlyOnce("connection refused")
+                    .containsOnlyOnce("Check");
         }
     }
 

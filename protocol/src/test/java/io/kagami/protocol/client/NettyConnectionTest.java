@@ -342,11 +342,10 @@ class NettyConnectionTest {
         gone.close();
         assertThat(failure(NettyConnection.connect(options(1_000, 5_000), node, group)))
                 .isInstanceOf(ConnectionClosed.class)
-                .hasMessageStartingWith("no connection to " + node + ": cannot connect: connection refused; check");
+                .hasMessageStartingWith("no connection to " + node + ": connection refused. Check");
         assertThat(failure(NettyConnection.connect(
                         options(1_000, 10_000), new Node(-1, "no-such-host.invalid", 9092), group)))
-                .hasMessageStartingWith(
-                        "no connection to no-such-host.invalid:9092: cannot resolve no-such-host.invalid: the name is not known");
+                .hasMessageStartingWith("no connection to no-such-host.invalid:9092: cannot resolve the host name");
         try (FakeBroker silent = FakeBroker.raw(group, (ctx, frame) -> {})) {
             assertThat(failure(NettyConnection.connect(options(60_000, 300), silent.node(1), group)))
                     .hasMessageContaining("no connection within 300 ms (waiting for the ApiVersions response)");

@@ -1,0 +1,31 @@
+package io.kagami.sim.mirror;
+
+import static io.kagami.sim.mirror.MirrorWorld.simulate;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.Remedy;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** What the operator is told when every broker of the source is down. */
+class DeadSourceTest {
+    @Test
+    void allNodesAndBrokersShareOneCauseAndOneRemedy() {
+        simulate(1, 3, Map.of(), world -> {
+            world.source.create("t0", 3).partitions.forEach(world.source::produce);
+            world.startMirror();
+            world.awaitEqual();
+            world.source.stopAll();
+            world.run(45_000);
+
+            MirrorHealth health = world.operator.describe().health();
+            assertThat(health.source().remedy()).contains(Remedy.CHECK_SOURCE);
+            assertThat(health.notes()).isEmpty();
+            assertThat(health.text().split("[.;] ")).hasSize(2);
+            assertThat(world.operator.start("t1").errorMessage().split("[.;] "))
+                    .hasSize(2)
+                    .anyMatch(sentence -> sentence.contains("no source broker"));
+        });
+    }
+}
