@@ -11,7 +11,7 @@ groups:
           severity: critical
         annotations:
           summary: "The source of mirror {{ $labels.mirror }} does not respond."
-          remedy: "Read the connection fault in kagami mirrors --describe --mirror {{ $labels.mirror }}. If the source is lost, follow docs/disaster-recovery.md."
+          remedy: "Read the connection fault in kagami mirrors describe -- {{ $labels.mirror }}. If the source is lost, follow docs/disaster-recovery.md."
 
       - alert: KagamiMirrorBehind
         expr: max by (job, mirror) (kagami_mirror_caught_up_age_seconds) > 120
@@ -20,7 +20,7 @@ groups:
           severity: warning
         annotations:
           summary: "Mirror {{ $labels.mirror }} was last caught up {{ $value | humanizeDuration }} ago."
-          remedy: "Find the topics in kagami mirrors --describe --mirror {{ $labels.mirror }}. Resume paused topics, and check the throttles and the bandwidth to the source."
+          remedy: "Find the topics in kagami mirrors describe -- {{ $labels.mirror }}. Resume paused topics, and check the throttles and the bandwidth to the source."
 
       - alert: KagamiMirrorPartitionFailed
         expr: sum by (job, mirror) (kagami_mirror_partitions{state="FAILED"}) > 0
@@ -29,7 +29,7 @@ groups:
           severity: critical
         annotations:
           summary: "Mirror {{ $labels.mirror }} has {{ $value }} FAILED partitions."
-          remedy: "Read the cause in kagami mirrors --describe --failed --mirror {{ $labels.mirror }}, and look it up in docs/troubleshooting.md."
+          remedy: "Read the cause in kagami mirrors describe --failed -- {{ $labels.mirror }}, and look it up in docs/troubleshooting.md."
 
       - alert: KagamiMirrorStalled
         expr: sum by (job, mirror, reason) (kagami_mirror_stalled_partitions) > 0
@@ -51,15 +51,25 @@ groups:
           severity: warning
         annotations:
           summary: "Mirror {{ $labels.mirror }} cannot complete its {{ $labels.sync }} sync."
-          remedy: "Read the sync error in kagami mirrors --describe --mirror {{ $labels.mirror }}, and check the ACLs of the mirror on the source."
+          remedy: "Read the sync error in kagami mirrors describe -- {{ $labels.mirror }}, and check the ACLs of the mirror on the source."
 
       - alert: KagamiMirrorRetentionGap
-        expr: sum by (job, mirror) (increase(kagami_mirror_retention_gaps_total[15m])) > 0
+        expr: |
+          sum by (job, mirror) (increase(kagami_mirror_retention_gaps_total[15m])) > 0
+          unless sum by (job, mirror) (kagami_mirror_ledger_unacknowledged_entries{kind="RETENTION_GAP"}) == 0
         labels:
           severity: critical
         annotations:
           summary: "The source deleted records before mirror {{ $labels.mirror }} copied them."
-          remedy: "List the lost offsets with kagami ledger --mirror {{ $labels.mirror }}. Raise the retention on the source, or remove the cause of the lag."
+          remedy: "List the lost offsets with kagami ledger --mirror={{ $labels.mirror }}. Raise the retention on the source, or remove the cause of the lag."
+
+      - alert: KagamiSourceWrittenAfterDrain
+        expr: max by (job, mirror) (kagami_mirror_source_records_after_drain) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The source of mirror {{ $labels.mirror }} has received {{ $value }} records since the drain, which are not mirrored."
+          remedy: "Move the remaining producers to the destination. Find their topics with kagami mirrors describe -- {{ $labels.mirror }}"
 
       - alert: KagamiNodeDown
         expr: up{job=~"kagami.*"} == 0
@@ -89,7 +99,9 @@ groups:
           remedy: "Stop no other voter. /health/ready names the nodes: start those that are stopped, with an empty metadata directory if the disk is lost."
 
       - alert: KagamiRecordsMayBeLost
-        expr: time() - max by (job) (kagami_last_incident_timestamp_seconds > 0) < 3600
+        expr: |
+          time() - max by (job) (kagami_last_incident_timestamp_seconds > 0) < 3600
+          unless sum by (job) (kagami_mirror_ledger_unacknowledged_entries{kind=~"UNCLEAN_ELECTION|LOG_LOST|QUORUM_RECOVERED"}) == 0
         labels:
           severity: critical
         annotations:

@@ -44,6 +44,7 @@ public final class MirrorMeters {
     private final AtomicLong groupsFound = new AtomicLong();
     private final AtomicLong groupsActive = new AtomicLong();
     private final AtomicLong configsHeld = new AtomicLong();
+    private final AtomicLong writtenAfterDrain = new AtomicLong();
 
     private record TopicCounters(Counter bytes, Counter records, Counter batches) {}
 
@@ -61,6 +62,9 @@ public final class MirrorMeters {
                 .tags(tags)
                 .register(registry));
         meters.add(Gauge.builder("kagami.mirror.configs.held", configsHeld, AtomicLong::get)
+                .tags(tags)
+                .register(registry));
+        meters.add(Gauge.builder("kagami.mirror.source.records.after.drain", writtenAfterDrain, AtomicLong::get)
                 .tags(tags)
                 .register(registry));
         for (Phase phase : Phase.values()) {
@@ -153,6 +157,10 @@ public final class MirrorMeters {
         groupOffsets.increment(committed);
     }
 
+    public void writtenAfterDrain(long records) {
+        writtenAfterDrain.set(records);
+    }
+
     public void configsHeld(int changes) {
         configsHeld.set(changes);
     }
@@ -168,6 +176,7 @@ public final class MirrorMeters {
         syncedAtMs.get(GROUPS).set(-1);
         syncedAtMs.get(ACLS).set(-1);
         groups(0, 0);
+        writtenAfterDrain(0);
     }
 
     public void close() {

@@ -47,6 +47,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     private final TopicStarter starter;
     private final Discovery discovery;
     private final Receipts receipts;
+    private final DrainWatch drainWatch;
     private final StopCommands stops;
     private final MirrorCommands commands;
     private final Descriptions descriptions;
@@ -63,6 +64,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                 new TopicStarter(mirror, source, leaders::previewTruncation, configs.sourceConfigs(), syncs.aclGate());
         this.discovery = new Discovery(mirror, source, leaders, starter);
         this.receipts = new Receipts(mirror, source, leaders, syncs, this::onReceipt);
+        this.drainWatch = new DrainWatch(mirror, source, receipts);
         this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, receipts);
         this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs);
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
@@ -73,6 +75,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     public void begin() {
         discovery.run();
         receipts.poll();
+        drainWatch.schedule();
         syncs.begin();
         restores.wake();
         operations.resume();
@@ -163,7 +166,8 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         return descriptions.of(
                 statuses,
                 withPartitions,
-                Stream.concat(starter.notes().stream(), discovery.notes().stream())
+                Stream.of(drainWatch.notes(), starter.notes(), discovery.notes())
+                        .flatMap(List::stream)
                         .toList(),
                 syncs.held(),
                 Stream.concat(syncs.report().stream(), drains()).toList());
