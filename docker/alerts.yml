@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. Each job is one cluster. docs/monitoring.md describes the metrics.
+# Alert rules for Prometheus. Each job is one cluster. docs/reference/metrics.md describes the metrics.
 groups:
   - name: kagami
     rules:
@@ -11,7 +11,7 @@ groups:
           severity: critical
         annotations:
           summary: "The source of mirror {{ $labels.mirror }} does not respond."
-          remedy: "Read the connection fault in kagami mirrors describe -- {{ $labels.mirror }}. If the source is lost, follow docs/disaster-recovery.md."
+          remedy: "Read the connection fault in kagami mirrors describe -- {{ $labels.mirror }}. If the source is lost, follow docs/mirror/failover-runbook.md."
 
       - alert: KagamiMirrorBehind
         expr: max by (job, mirror) (kagami_mirror_caught_up_age_seconds) > 120
@@ -29,7 +29,7 @@ groups:
           severity: critical
         annotations:
           summary: "Mirror {{ $labels.mirror }} has {{ $value }} FAILED partitions."
-          remedy: "Read the cause in kagami mirrors describe --failed -- {{ $labels.mirror }}, and look it up in docs/troubleshooting.md."
+          remedy: "Read the cause in kagami mirrors describe --failed -- {{ $labels.mirror }}, and look it up in docs/operate/troubleshoot.md."
 
       - alert: KagamiMirrorStalled
         expr: sum by (job, mirror, reason) (kagami_mirror_stalled_partitions) > 0
@@ -38,7 +38,7 @@ groups:
           severity: warning
         annotations:
           summary: "Mirror {{ $labels.mirror }} has {{ $value }} partitions without progress: {{ $labels.reason }}."
-          remedy: "Look up the reason under Stalls in docs/monitoring.md."
+          remedy: "Look up the reason under Stalls in docs/operate/monitor.md."
 
       - alert: KagamiMirrorSyncStale
         # The age is NaN, which differs from itself, until the first successful sync.

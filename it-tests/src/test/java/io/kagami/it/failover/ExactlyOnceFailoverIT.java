@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What is exactly once at the source is so over a failover to Kagami, as far as docs/disaster-recovery.md says. */
+/** What is exactly once at the source is so over a failover to Kagami, as far as docs/mirror/failover-runbook.md says. */
 @ExtendWith(Sources.class)
 class ExactlyOnceFailoverIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -160,7 +160,7 @@ class ExactlyOnceFailoverIT {
         }
     }
 
-    /** As docs/disaster-recovery.md says: each partition is a copy up to some moment of its own. */
+    /** As docs/mirror/failover-runbook.md says: each partition is a copy up to some moment of its own. */
     @Test
     @FullTier
     void aTransactionWhoseEndIsNotCopiedEverywhereIsAbortedWhereItIsNotAndADrainWaitsForIt() {
