@@ -502,7 +502,7 @@ public final class Broker implements AutoCloseable {
                 HungDiskHandler.around(
                         config.nodeId(), id -> cluster.applied().brokers().isActive(id), hungDisks),
                 config.cluster().interBrokerListener(),
-                mirrors.handlers(admission));
+                mirrors.handlers(admission, options.lazyTopics()));
         families.add(commands.handlers());
         families.add(MetadataApis.handlers(
                 cluster,

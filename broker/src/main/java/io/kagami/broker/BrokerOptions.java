@@ -2,6 +2,7 @@ package io.kagami.broker;
 
 import io.kagami.broker.api.coordinators.GroupOptions;
 import io.kagami.broker.api.coordinators.TxnOptions;
+import io.kagami.broker.api.mirrors.InspectionHandler.LazyTopic;
 import io.kagami.broker.clean.CleanerLoop;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.coordinator.OffsetsTopic;
@@ -24,6 +25,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,6 +55,18 @@ final class BrokerOptions {
     static int inflatedBytesMax() {
         return (int) Math.max(
                 INFLATED_MIN, Math.min(INFLATED_MAX, Runtime.getRuntime().maxMemory() / 8));
+    }
+
+    List<LazyTopic> lazyTopics() {
+        return List.of(
+                new LazyTopic(
+                        OffsetsTopic.NAME,
+                        "offsets.topic.replication.factor",
+                        config.cluster().offsetsReplicationFactor()),
+                new LazyTopic(
+                        TxnTopic.NAME,
+                        "transaction.state.log.replication.factor",
+                        config.cluster().transactionsReplicationFactor()));
     }
 
     BrokerMirrors.Options mirrorOptions(MirrorCredentials credentials) {

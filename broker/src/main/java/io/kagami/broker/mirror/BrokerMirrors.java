@@ -208,10 +208,11 @@ public final class BrokerMirrors implements AutoCloseable {
         }
     }
 
-    public CommandTable.Handlers handlers(ConfigAdmission admission) {
+    public CommandTable.Handlers handlers(ConfigAdmission admission, List<InspectionHandler.LazyTopic> lazyTopics) {
         return new CommandTable.Handlers(
                 new MirrorHandler(cluster, engine, engine, admission),
-                new InspectionHandler(cluster, engine, inspections, admission, partitions::fullDisks, verifier::verify),
+                new InspectionHandler(
+                        cluster, lazyTopics, engine, inspections, admission, partitions::fullDisks, verifier::verify),
                 new LedgerHandler(cluster, ledger),
                 new StateHandler(cluster, states, local),
                 calls::handle);

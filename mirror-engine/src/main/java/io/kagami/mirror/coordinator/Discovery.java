@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -266,7 +267,14 @@ final class Discovery {
                 throw new AssertionError(finding);
             }
         }
-        unmirrored.occupied(blocked);
+        if (blocked.isEmpty()) {
+            unmirrored.occupied(blocked);
+        } else {
+            source.mirrors().refresh(() -> {
+                blocked.removeIf(source.mirrors()::isOwnCopy);
+                unmirrored.occupied(blocked);
+            });
+        }
         unmirrored.due(due);
         learn(identified);
         boolean firstTime = !missing.keySet().containsAll(stillMissing.keySet());
@@ -312,8 +320,8 @@ final class Discovery {
         return notes;
     }
 
-    /** The selected source topics that are not mirrored, or only partially, with the reasons. */
-    Map<String, Notice> unmirrored(TopicSelector selected) {
+    /** The selected source topics that are not mirrored, or only partially, with the reasons. {@code sourceTopics} may be newer than the last round. */
+    Map<String, Notice> unmirrored(TopicSelector selected, Set<String> sourceTopics) {
         Map<String, Notice> reasons = unmirrored.reasons();
         for (String name : mirror.config().includedNames()) {
             if (source.faults().isDenied(AclOperation.DESCRIBE, name)
@@ -321,7 +329,24 @@ final class Discovery {
                 reasons.put(name, StatusCode.TOPIC_DENIED.of("READ and DESCRIBE_CONFIGS"));
             }
         }
-        reasons.keySet().removeIf(topic -> !selected.matches(topic));
+        for (String name : sourceTopics) {
+            Optional<LocalTopic> local = mirror.cluster().topic(name);
+            if (mirror.config().discovery() == null
+                    || !mirror.config().discovery().matches(name)) {
+                continue;
+            }
+            if (local.isEmpty()) {
+                reasons.putIfAbsent(name, StatusCode.TOPIC_IS_NEW.of());
+            } else if (!mirror.name().equals(local.get().mirror())) {
+                reasons.put(
+                        name,
+                        source.mirrors().isFailedOverCopy(name)
+                                ? StatusCode.COPY_FAILED_OVER.of()
+                                : StatusCode.TOPIC_NAME_TAKEN.of());
+            }
+        }
+        reasons.keySet()
+                .removeIf(topic -> !selected.matches(topic) || source.mirrors().isOwnCopy(topic));
         return reasons;
     }
 

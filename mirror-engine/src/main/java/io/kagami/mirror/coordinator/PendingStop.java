@@ -12,6 +12,7 @@ import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.MirrorMessages.TopicResult;
@@ -31,6 +32,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** One stop command until its response: which topics it still covers, and its results so far. Used on the mirror's loop only. */
 final class PendingStop {
     private final MirrorContext mirror;
+    private final SourceCluster source;
     private final StopRequest request;
     private final Operation operation;
     /** Topics that have a result. */
@@ -39,9 +41,10 @@ final class PendingStop {
     private final Set<String> alreadyStopped = new TreeSet<>();
 
     /** @throws Refused if a pattern is invalid, or an exclusion only works as a glob */
-    PendingStop(MirrorContext mirror, Operation operation) {
+    PendingStop(MirrorContext mirror, SourceCluster source, Operation operation) {
         TopicRequest topics = operation.request().selection();
         this.mirror = mirror;
+        this.source = source;
         this.operation = operation;
         this.request = new StopRequest(
                 topics.topics(),
@@ -132,7 +135,7 @@ final class PendingStop {
     }
 
     /** Why the stop needs {@code --force}, or null. */
-    private Notice forceReason(LocalTopic topic, StatusSnapshot statuses) {
+    static Notice forceReason(LocalTopic topic, StatusSnapshot statuses) {
         List<String> unknown = statuses.of(topic.name()).stream()
                 .filter(PartitionStatus::isUnknown)
                 .map(part -> part.id().partition() + " (" + part.note() + ")")
@@ -146,7 +149,7 @@ final class PendingStop {
         if (topic.isRecopying()
                 && statuses.of(topic.name()).stream()
                         .anyMatch(part -> part.fetch().caughtUpAtMs() < 0 && !Lifecycle.isRecopied(part.state()))) {
-            return StatusCode.STOP_OF_RECOPY.of(mirror.name());
+            return StatusCode.STOP_OF_RECOPY.of(topic.mirror());
         }
         List<String> which = statuses.of(topic.name()).stream()
                 .filter(part -> part.state() == null || part.state().unsettled())
@@ -185,7 +188,9 @@ final class PendingStop {
         for (String name : request.covered(sourceTopics)) {
             Optional<LocalTopic> local = mirror.cluster().topic(name);
             String rule = mirror.config().exclude().excludedBy(name);
-            if (local.isEmpty() || !mirror.name().equals(local.get().mirror())) {
+            if (local.isEmpty()
+                    || !(mirror.name().equals(local.get().mirror())
+                            || source.mirrors().isOwnCopy(name))) {
                 operation.warn("source topic " + name + " is not mirrored: "
                         + (rule != null
                                 ? "topics.exclude has " + rule
@@ -193,6 +198,18 @@ final class PendingStop {
                                         ? "it already exists on the destination and is not in this mirror"
                                         : "it was not started"));
             }
+        }
+    }
+
+    /** Ends the operation, with a warning for the topics that the source only mirrors. A stop without a drain does not wait for the source. */
+    void finish(Collection<String> topics) {
+        if (drains() || (operation.request().isDryRun() && source.isReachable())) {
+            Upstream.read(mirror, source, upstream -> {
+                upstream.judge(Set.copyOf(topics), 0).findings().forEach(finding -> operation.warn(finding.notice()));
+                operation.finish();
+            });
+        } else {
+            operation.finish();
         }
     }
 

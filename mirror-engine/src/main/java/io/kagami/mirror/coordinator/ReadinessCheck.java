@@ -2,9 +2,11 @@ package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.Windows;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.FailoverLag;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -25,6 +27,7 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
@@ -32,6 +35,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** One check of whether a mirror is ready for a failover. An error is a reason why it is not. Used on the mirror's loop only. */
 final class ReadinessCheck {
@@ -43,6 +47,7 @@ final class ReadinessCheck {
     private final PartitionLeaders leaders;
     private final Syncs syncs;
     private final Discovery discovery;
+    private final Receipts receipts;
     private final CompletableFuture<CheckClusterMirrorResponse> response;
     private final TopicSelector selected;
     private final TopicRequest request;
@@ -50,6 +55,10 @@ final class ReadinessCheck {
     private final List<MirrorFinding> findings = new ArrayList<>();
     private TopicSelection selection;
     private List<LocalTopic> active;
+    private Set<String> sourceTopics = Set.of();
+    private Notice sourceProblem = StatusCode.SOURCE_TIMED_OUT.of(SOURCE_TIMEOUT_MS / 1000);
+    private Upstream upstream = Upstream.NONE;
+    private Map<String, SourceGrowth.Growth> growths = Map.of();
     private boolean sourceRead;
 
     /** @throws Refused if a pattern is invalid */
@@ -59,11 +68,13 @@ final class ReadinessCheck {
             PartitionLeaders leaders,
             Syncs syncs,
             Discovery discovery,
+            Receipts receipts,
             TopicRequest request,
             long maxLagMs,
             CompletableFuture<CheckClusterMirrorResponse> response) {
         this.leaders = leaders;
         this.discovery = discovery;
+        this.receipts = receipts;
         this.response = response;
         this.selected = TopicSelection.selector(request.topics(), request.exclude());
         this.mirror = mirror;
@@ -83,15 +94,20 @@ final class ReadinessCheck {
 
     /** The source's topics are read again, because a new topic or partition would be lost whole. */
     void begin() {
-        Notice timedOut = StatusCode.SOURCE_TIMED_OUT.of(SOURCE_TIMEOUT_MS / 1000);
-        mirror.executor().after(SOURCE_TIMEOUT_MS, () -> onSource(Set.of(), timedOut));
-        Consumer<ClusterMetadata> listed = metadata -> onSource(SourceCluster.userTopics(metadata), null);
-        Consumer<Throwable> failed =
-                failure -> onSource(Set.of(), StatusCode.TOPICS_UNREADABLE.of(Texts.reason(failure)));
+        mirror.executor().after(SOURCE_TIMEOUT_MS, this::readDestination);
+        Consumer<Throwable> failed = failure -> {
+            sourceProblem = StatusCode.TOPICS_UNREADABLE.of(Texts.reason(failure));
+            readDestination();
+        };
         if (mirror.config().discovery() == null) {
-            source.metadata(names(), listed, failed);
+            source.metadata(
+                    Stream.concat(active.stream(), stopped().stream())
+                            .map(LocalTopic::name)
+                            .toList(),
+                    this::onTopics,
+                    failed);
         } else {
-            source.allTopics(mirror.config().includedNames(), listed, failed);
+            source.allTopics(mirror.config().includedNames(), this::onTopics, failed);
         }
     }
 
@@ -99,24 +115,66 @@ final class ReadinessCheck {
         return active.stream().map(LocalTopic::name).toList();
     }
 
-    /** @param problem null if the source has responded */
-    private void onSource(Set<String> sourceTopics, Notice problem) {
+    private List<LocalTopic> stopped() {
+        return StoppedTopics.among(selection, mirror, source);
+    }
+
+    private void onTopics(ClusterMetadata metadata) {
+        sourceTopics = SourceCluster.userTopics(metadata);
+        Upstream.read(mirror, source, described -> {
+            upstream = described;
+            sourceProblem = null;
+            List<Consumer<Runnable>> steps = List.of(this::readGrowth, this::awaitFirstOffsets, this::countLosses);
+            Windows.run(steps, steps.size(), Consumer::accept, this::readDestination);
+        });
+    }
+
+    private void readGrowth(Runnable then) {
+        Map<LocalTopic, Receipt> stops = new LinkedHashMap<>();
+        stopped().forEach(topic -> stops.computeIfAbsent(topic, receipts::of));
+        SourceGrowth.read(source, stops, found -> {
+            growths = found;
+            then.run();
+        });
+    }
+
+    /** The first round after a start or a change of coordinator is due within seconds, so it is brought forward. */
+    private void awaitFirstOffsets(Runnable then) {
+        if (withoutOffsets().isEmpty()) {
+            then.run();
+        } else {
+            syncs.afterGroupRound(then);
+        }
+    }
+
+    private List<String> withoutOffsets() {
+        return active.stream()
+                .filter(topic -> topic.desired() == Desired.MIRRORING)
+                .map(LocalTopic::name)
+                .filter(syncs::awaitsOffsets)
+                .toList();
+    }
+
+    private void countLosses(Runnable then) {
+        mirror.whenDone(mirror.ledger().refreshCount(mirror.name()), counted -> then.run(), failure -> {
+            add(Severity.WARNING, "LEDGER", StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
+            then.run();
+        });
+    }
+
+    private void readDestination() {
         if (sourceRead) {
             return;
         }
         sourceRead = true;
         select(); // Discovery may have started a topic in the meantime.
-        if (problem != null) {
-            add(Severity.ERROR, "SOURCE", problem);
+        if (sourceProblem != null) {
+            add(Severity.ERROR, "SOURCE", sourceProblem);
         }
-        Map<String, Notice> unmirrored = discovery.unmirrored(selected);
-        sourceTopics.stream()
-                .filter(topic -> selected.matches(topic)
-                        && mirror.covers(topic)
-                        && mirror.cluster().topic(topic).isEmpty())
-                .forEach(topic -> unmirrored.putIfAbsent(topic, StatusCode.TOPIC_IS_NEW.of()));
-        unmirrored.forEach(
-                (topic, reason) -> findings.add(new MirrorFinding(Severity.ERROR, "NOT_MIRRORED", topic, reason)));
+        discovery
+                .unmirrored(selected, sourceTopics)
+                .forEach((topic, reason) ->
+                        findings.add(new MirrorFinding(Severity.ERROR, "NOT_MIRRORED", topic, reason)));
         syncs.compareGroups(
                 () -> leaders.statusesOfAllBrokers(names(), statuses -> response.complete(result(statuses))));
     }
@@ -126,18 +184,20 @@ final class ReadinessCheck {
         if (active.isEmpty() && selection.refused().isEmpty()) {
             add(Severity.ERROR, "NO_MATCH", StatusCode.NO_ACTIVE_TOPIC.of());
         }
-        List<String> stopped = selection.topics().stream()
-                .filter(topic -> topic.desired() == Desired.STOPPED)
-                .map(LocalTopic::name)
-                .toList();
-        if (!stopped.isEmpty() && !active.isEmpty()) {
-            add(Severity.WARNING, "STOPPED", StatusCode.TOPICS_STOPPED.of().with(Notice.SUBJECTS, Texts.some(stopped)));
-        }
+        findings.addAll(StoppedTopics.findings(stopped(), receipts, growths));
         statuses.notes().forEach(note -> add(Severity.WARNING, "SOURCE", note));
         long lagMs = checkPartitions(statuses);
+        Upstream.Verdict chain = upstream.judge(Set.copyOf(names()), Math.max(0, maxLagMs - Math.max(0, lagMs)));
+        findings.addAll(chain.findings());
         syncs.problems(names()).forEach(problem -> add(Severity.ERROR, "SYNC", StatusCode.SYNC_FAILED.of(problem)));
         syncs.report().forEach(this::checkSync);
-        mirror.ledger().count(mirror.name()).forEach((kind, entries) -> {
+        if (!withoutOffsets().isEmpty() && syncs.problems(names()).isEmpty()) {
+            add(
+                    Severity.ERROR,
+                    "SYNC",
+                    StatusCode.OFFSETS_NOT_SYNCED.of().with(Notice.SUBJECTS, Texts.some(withoutOffsets())));
+        }
+        mirror.ledger().countAll(mirror.name()).forEach((kind, entries) -> {
             Notice losses = StatusCode.LEDGER_ENTRIES.of(entries, kind).with("mirror", mirror.name());
             add(Severity.WARNING, "LEDGER", losses);
         });
@@ -146,8 +206,9 @@ final class ReadinessCheck {
                 null,
                 active.size(),
                 active.stream().mapToInt(LocalTopic::partitions).sum(),
-                lagMs,
-                findings);
+                lagMs < 0 || chain.lagMs() < 0 ? -1 : lagMs + chain.lagMs(),
+                List.copyOf(findings),
+                syncs.offsetsAgeMs(names()));
     }
 
     /** Returns the largest lag, or -1 if one is unknown. */
@@ -184,6 +245,14 @@ final class ReadinessCheck {
                     FailoverLag.problem(lag, lagMs, maxLagMs)
                             .ifPresent(problem -> lags.add(problem.with("stall", stall), id + figures));
                 }
+            }
+            // Unknown and unaligned partitions are already named by their states.
+            Notice refusal = PendingStop.forceReason(topic, statuses);
+            if (refusal != null
+                    && (topic.isRestoring()
+                            || statuses.of(topic.name()).stream()
+                                    .allMatch(part -> part.reportedPhase() == Phase.MIRRORING))) {
+                states.add(refusal, topic.name());
             }
             int onSource = source.partitions(topic.name());
             if (onSource > topic.partitions()) {

@@ -266,7 +266,12 @@ final class Receipts {
                 partitions,
                 groups.rows(),
                 differences(topic, starts),
-                groups.omitted());
+                groups.omitted(),
+                offsetsAgeMs(topic));
+    }
+
+    Long offsetsAgeMs(LocalTopic topic) {
+        return syncs.offsetsAgeMs(List.of(topic.name()));
     }
 
     /** What a receipt written now would name. */

@@ -6,6 +6,8 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PatternAdvice;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceGroups;
+import io.kagami.mirror.sync.UnsupportedGroups;
 import io.kagami.protocol.MirrorMessages.PatternMatch;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.PatternList;
@@ -49,6 +51,7 @@ final class SourceInspection {
     private final Map<Integer, String> unreachable = new TreeMap<>();
     private final Map<AclOperation, List<String>> denied = new EnumMap<>(AclOperation.class);
     private final SortedSet<String> groups = new TreeSet<>();
+    private final Map<String, SourceGroups.Unsupported> unsupported = new TreeMap<>();
     private final List<PatternMatch> matches = new ArrayList<>();
     private final List<Notice> warnings = new ArrayList<>();
     /** Null until the source has listed them. */
@@ -70,7 +73,8 @@ final class SourceInspection {
             List<Notice> warnings,
             Map<Integer, String> unreachable,
             Map<AclOperation, List<String>> denied,
-            boolean aclsKnown) {}
+            boolean aclsKnown,
+            List<Notice> unsupportedGroups) {}
 
     /** @param needed the topics whose ACLs are checked */
     SourceInspection(MirrorContext mirror, SourceCluster source, Predicate<String> needed, Consumer<Result> done) {
@@ -155,7 +159,11 @@ final class SourceInspection {
                 reply -> {
                     try (reply) {
                         ListGroupsResponseData response = (ListGroupsResponseData) reply.body();
-                        response.groups().forEach(group -> groups.add(group.groupId()));
+                        response.groups().forEach(group -> {
+                            groups.add(group.groupId());
+                            SourceGroups.Unsupported.of(group)
+                                    .ifPresent(type -> unsupported.put(group.groupId(), type));
+                        });
                         unlistedBrokers -= response.errorCode() == 0 ? 1 : 0;
                     }
                     unreachable.remove(connection.node().id());
@@ -205,7 +213,13 @@ final class SourceInspection {
         }
         SourceCheck check =
                 new SourceCheck(matches, warnings.stream().map(Notice::text).toList());
-        done.accept(new Result(check, warnings, new TreeMap<>(unreachable), Map.copyOf(denied), aclsKnown));
+        done.accept(new Result(
+                check,
+                warnings,
+                new TreeMap<>(unreachable),
+                Map.copyOf(denied),
+                aclsKnown,
+                UnsupportedGroups.notices(unsupported, mirror.config().syncs().groups())));
     }
 
     /** @param names null if the source has not listed them */

@@ -9,20 +9,24 @@ import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.sync.FailoverChanges;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation.State;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Runs one start operation. Used on the mirror's loop only. */
 final class StartCommand implements Runnable, TopicStarter.Observer {
     private final MirrorContext mirror;
+    private final SourceCluster source;
     private final PartitionLeaders leaders;
     private final TopicStarter starter;
     private final FailoverChanges changes;
@@ -33,11 +37,13 @@ final class StartCommand implements Runnable, TopicStarter.Observer {
     /** @throws Refused if a pattern is invalid */
     StartCommand(
             MirrorContext mirror,
+            SourceCluster source,
             PartitionLeaders leaders,
             TopicStarter starter,
             FailoverChanges changes,
             Operation operation) {
         this.mirror = mirror;
+        this.source = source;
         this.leaders = leaders;
         this.starter = starter;
         this.changes = changes;
@@ -58,6 +64,11 @@ final class StartCommand implements Runnable, TopicStarter.Observer {
                 .collect(Collectors.toSet());
         starter.start(
                 operation.request().selection(), this, results -> addDifferences(results, stopped), operation::fail);
+    }
+
+    @Override
+    public void onOwnCopies(List<String> skipped) {
+        warn(StatusCode.OWN_COPIES.of(), skipped);
     }
 
     @Override
@@ -120,7 +131,36 @@ final class StartCommand implements Runnable, TopicStarter.Observer {
                 TopicResults.naming(StatusCode.START_KEEPS_CONFIGS, changes.configs(result.topic(), false)));
     }
 
+    private void warn(Notice notice, List<String> topics) {
+        if (!topics.isEmpty()) {
+            operation.warn(notice.with(Notice.SUBJECTS, Texts.named(topics, Function.identity())));
+        }
+    }
+
+    /** Patterns skip stopped topics, and a start succeeds with any number of replicas. */
+    private void warnOfRisks(List<TopicResult> results) {
+        TopicRequest request = operation.request().selection();
+        Set<String> reported = results.stream().map(TopicResult::topic).collect(Collectors.toSet());
+        warn(
+                StatusCode.TOPICS_STOPPED.of(),
+                StoppedTopics.among(TopicSelection.of(mirror, request.topics(), request.exclude()), mirror, source)
+                        .stream()
+                        .map(LocalTopic::name)
+                        .filter(name -> !reported.contains(name))
+                        .toList());
+        warn(
+                StatusCode.NO_SPARE_REPLICA.of(),
+                results.stream()
+                        .filter(result -> result.errorCode() == 0)
+                        .map(TopicResult::topic)
+                        .filter(name -> mirror.cluster()
+                                .lacksSpareReplica(name, mirror.cluster().configs(name)))
+                        .sorted()
+                        .toList());
+    }
+
     private void finish(List<TopicResult> results) {
+        warnOfRisks(results);
         leaders.statuses(results.stream().map(TopicResult::topic).toList(), statuses -> {
             for (TopicResult result : results) {
                 List<PartitionStatus> failed = statuses.of(result.topic()).stream()

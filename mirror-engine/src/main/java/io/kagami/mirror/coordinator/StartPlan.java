@@ -5,6 +5,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorKey;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.DestinationConfigs;
 import io.kagami.mirror.core.EffectiveConfigs;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
@@ -118,7 +119,10 @@ public final class StartPlan {
         words.stream()
                 .filter(word -> TopicSelector.plainName(word) && !word.equals(TopicSelector.ALL))
                 .forEach(named::add);
-        source.allTopics(named, this::onTopics, failure -> response.complete(unreachable(mirror.config(), failure)));
+        source.allTopics(
+                named,
+                listed -> source.mirrors().refresh(() -> onTopics(listed)),
+                failure -> response.complete(unreachable(mirror.config(), failure)));
     }
 
     private void onTopics(ClusterMetadata listed) {
@@ -141,6 +145,10 @@ public final class StartPlan {
             } else if (topic.errorCode() == 0 && !names.contains(name)) {
                 exclusion(topic).ifPresent(rule -> put(name, EXCLUDED, rule));
             }
+        }
+        for (String copy : starter.ownCopies(names, words)) {
+            names.remove(copy);
+            put(copy, EXCLUDED, "copy of a destination topic");
         }
         Set<Permit> permits = EnumSet.of(Permit.DRY_RUN);
         permits.addAll(request.permits());
@@ -229,11 +237,13 @@ public final class StartPlan {
             add(Severity.UNKNOWN, "MISSING_ACL", null, StatusCode.READ_NOT_CHECKED.of());
         }
         inspected.warnings().forEach(warning -> add(Severity.WARNING, "FILTER", null, warning));
+        inspected.unsupportedGroups().forEach(groups -> add(Severity.WARNING, "GROUPS", null, groups));
         List<String> started = withAction(CREATE, ADOPT, MIRRORED);
         if (started.isEmpty() && findings.stream().noneMatch(finding -> finding.severity() == Severity.ERROR)) {
             add(Severity.ERROR, "NO_MATCH", null, StatusCode.NOTHING_TO_MIRROR.of());
         }
         compareConfigs(started);
+        checkReplicas(started);
         List<Integer> reachable = metadata.nodes().keySet().stream()
                 .filter(id -> !inspected.unreachable().containsKey(id))
                 .toList();
@@ -265,6 +275,19 @@ public final class StartPlan {
             }
         }
         findings.addAll(differences.as(Severity.WARNING, "CONFIG"));
+    }
+
+    private void checkReplicas(List<String> started) {
+        Findings withoutSpare = new Findings();
+        for (String topic : started) {
+            DestinationConfigs now = mirror.destinationConfigs(mirror.cluster().configs(topic));
+            DestinationConfigs synced =
+                    configs.last(topic).map(wanted -> now.synced(wanted, true)).orElse(now);
+            if (mirror.cluster().lacksSpareReplica(topic, synced.overrides())) {
+                withoutSpare.add(StatusCode.NO_SPARE_REPLICA.of(), topic);
+            }
+        }
+        findings.addAll(withoutSpare.as(Severity.WARNING, "REPLICAS"));
     }
 
     private void checkAclSync(List<String> started, Runnable then) {

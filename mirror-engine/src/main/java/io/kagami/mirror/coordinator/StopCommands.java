@@ -70,7 +70,7 @@ final class StopCommands {
 
     /** @throws Refused if the request is invalid */
     Runnable command(Operation operation) {
-        PendingStop stop = new PendingStop(mirror, operation);
+        PendingStop stop = new PendingStop(mirror, source, operation);
         return () -> {
             stop.begin();
             if (operation.request().isDryRun()) {
@@ -243,7 +243,7 @@ final class StopCommands {
         PendingStop stop = command.stop();
         leaders.statuses(command.topics(), statuses -> {
             command.topics().forEach(topic -> stop.add(result(topic, stop.operation(), statuses)));
-            stop.operation().finish();
+            stop.finish(command.topics());
         });
     }
 

@@ -3,6 +3,7 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.ReceiptText;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.EndOffsets;
@@ -68,7 +69,7 @@ final class StopDryRun {
             stop.alreadyStopped().forEach(topic -> add(topic, "the topic is already stopped"));
             reportUnmirrored(sourceTopics);
             topics.forEach(topic -> add(topic.name(), forecast(topic, statuses, ends)));
-            stop.operation().finish();
+            stop.finish(topics.stream().map(LocalTopic::name).toList());
         });
     }
 
@@ -109,6 +110,10 @@ final class StopDryRun {
                 .toList();
         if (!failed.isEmpty()) {
             facts.add("partition " + Texts.some(failed) + " is FAILED");
+        }
+        Long offsetsAgeMs = receipts.offsetsAgeMs(topic);
+        if (offsetsAgeMs != null && !drain) {
+            facts.add(ReceiptText.offsetsAge(offsetsAgeMs));
         }
         List<String> differences = receipts.differences(topic, LeftOutRanges.of(mirror, topic, parts));
         if (!differences.isEmpty()) {

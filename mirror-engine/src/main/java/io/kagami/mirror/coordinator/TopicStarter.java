@@ -22,6 +22,7 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -55,6 +56,8 @@ final class TopicStarter {
 
     /** Follows the progress of a start. */
     interface Observer {
+        default void onOwnCopies(List<String> skipped) {}
+
         default void onSelected(int topics) {}
 
         /** The result of a topic that must be left as it is. */
@@ -92,23 +95,35 @@ final class TopicStarter {
     void start(TopicRequest request, Observer observer, Consumer<List<TopicResult>> done, Consumer<Throwable> failed) {
         source.topicsFor(
                 request.topics(),
-                metadata -> {
+                metadata -> source.mirrors().refresh(() -> {
                     List<TopicResult> refused = new ArrayList<>();
                     List<String> names;
                     try {
-                        names = resolve(request.topics(), request.exclude(), metadata, refused);
+                        names = new ArrayList<>(resolve(request.topics(), request.exclude(), metadata, refused));
                     } catch (Refused e) {
                         failed.accept(e);
                         return;
                     }
+                    List<String> copies = ownCopies(names, request.topics());
+                    names.removeAll(Set.copyOf(copies));
+                    observer.onOwnCopies(copies);
                     observer.onSelected(names.size());
                     startAll(names, metadata, request.permits(), observer, results -> {
                         List<TopicResult> all = new ArrayList<>(results);
                         all.addAll(refused);
                         done.accept(all);
                     });
-                },
+                }),
                 failed);
+    }
+
+    /** The topics that a pattern skips. A start that selects nothing else is a premature failback, and is left to be refused. */
+    List<String> ownCopies(Collection<String> selected, List<String> words) {
+        List<String> copies = selected.stream()
+                .filter(name -> source.mirrors().isOwnCopy(name) && !words.contains(name))
+                .sorted()
+                .toList();
+        return copies.size() == selected.size() && !words.isEmpty() ? List.of() : copies;
     }
 
     /** As {@link #start}, but no name is taken for a pattern. */

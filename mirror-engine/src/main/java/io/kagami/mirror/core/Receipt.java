@@ -10,6 +10,7 @@ import org.apache.kafka.common.Uuid;
  * @param drained whether the stop waited until everything was copied
  * @param differences partitions, group offsets and configs that differ from the source's, or are not known to be equal
  * @param groupsOmitted the number of rows that {@code groups} lacks; see {@link ReceiptGroups}
+ * @param offsetsAgeMs since all group offsets were last synced; null if the mirror syncs none, or an earlier release wrote the receipt
  */
 public record Receipt(
         String mirror,
@@ -23,7 +24,36 @@ public record Receipt(
         List<PartitionReceipt> partitions,
         List<GroupReceipt> groups,
         List<String> differences,
-        int groupsOmitted) {
+        int groupsOmitted,
+        Long offsetsAgeMs) {
+    public Receipt(
+            String mirror,
+            String topic,
+            Uuid topicId,
+            long stopId,
+            String sourceClusterId,
+            long stoppedAtMs,
+            boolean drained,
+            boolean forced,
+            List<PartitionReceipt> partitions,
+            List<GroupReceipt> groups,
+            List<String> differences,
+            int groupsOmitted) {
+        this(
+                mirror,
+                topic,
+                topicId,
+                stopId,
+                sourceClusterId,
+                stoppedAtMs,
+                drained,
+                forced,
+                partitions,
+                groups,
+                differences,
+                groupsOmitted,
+                null);
+    }
 
     /** The same receipt with all group offsets omitted, which is small enough to stay in memory. */
     public Receipt withoutGroups() {
@@ -39,7 +69,8 @@ public record Receipt(
                 partitions,
                 List.of(),
                 differences,
-                groupsOmitted + groups.size());
+                groupsOmitted + groups.size(),
+                offsetsAgeMs);
     }
 
     /**

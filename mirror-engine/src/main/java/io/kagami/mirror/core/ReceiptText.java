@@ -28,11 +28,19 @@ public final class ReceiptText {
         if (receipt.forced()) {
             parts.add("forced");
         }
+        if (receipt.offsetsAgeMs() != null && !receipt.drained()) {
+            parts.add(offsetsAge(receipt.offsetsAgeMs()));
+        }
         return String.join(", ", parts)
                 + remarks(receipt.partitions())
                 + (receipt.differences().isEmpty()
                         ? ""
                         : "; differences from the source: " + String.join("; ", receipt.differences()));
+    }
+
+    /** @param ageMs -1 if it is unknown */
+    public static String offsetsAge(long ageMs) {
+        return ageMs < 0 ? "group offsets of unknown age" : "group offsets up to " + seconds(ageMs) + " old";
     }
 
     private static String behind(Receipt receipt) {

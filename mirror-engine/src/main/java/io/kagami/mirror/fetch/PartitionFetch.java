@@ -47,6 +47,7 @@ public final class PartitionFetch {
     private long sourceEnd = -1;
     private Moment measuredAt = Moment.NEVER;
     private Moment caughtUpAt = Moment.NEVER;
+    private ReplicatedCatchUp replicated = new ReplicatedCatchUp();
     private int seenEpoch = -1;
     private long mirroredBytes;
     private int writesInFlight;
@@ -260,6 +261,7 @@ public final class PartitionFetch {
         boolean caughtUp = sourceEnd >= 0 && end >= sourceEnd;
         if (caughtUp) {
             caughtUpAt = caughtUpAt.max(at);
+            replicated.onLeaderCaughtUp(sourceEnd, caughtUpAt, committedEnd());
         }
         return caughtUp;
     }
@@ -291,6 +293,7 @@ public final class PartitionFetch {
     /** The whole log was truncated to be copied again. */
     public void onLogEmptied() {
         caughtUpAt = Moment.NEVER;
+        replicated = new ReplicatedCatchUp();
     }
 
     /** The log was last mirrored at this time, which bounds how long it may have missed tombstones. */
@@ -336,7 +339,7 @@ public final class PartitionFetch {
                 polled.filter(newer -> lag < 0).orElseGet(this::fetchedEnd),
                 end,
                 lag,
-                caughtUpAtMs(),
+                replicated.at(end).adjustedMs(mirror.executor()),
                 mirroredBytes,
                 assignment.responded(),
                 isAssigned() && assignment.leaderErrors() == 0

@@ -101,6 +101,9 @@ public interface LocalCluster {
     /** The replication factor of new mirror topics. */
     int replicationFactor();
 
+    /** Whether the loss of one node of a cluster can block writes to a topic with these overrides, which need not exist yet. */
+    boolean lacksSpareReplica(String topic, Map<String, String> overrides);
+
     /** Makes an existing local topic (same id) a mirror topic again; refused as long as a stop of it has not ended. */
     CompletionStage<LocalTopic> adoptMirrorTopic(String mirror, String topic, Uuid sourceTopicId, Set<Permit> permits);
 

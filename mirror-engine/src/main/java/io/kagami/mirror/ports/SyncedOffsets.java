@@ -16,6 +16,15 @@ public interface SyncedOffsets {
      * @param topicId of the local topic
      */
     record Key(String group, Uuid topicId, int partition) {
+        /** Of no partition: the group's type on the source. It is deleted with the topic, and not stored during an upgrade. */
+        public static Key ofGroupType(String group, Uuid topicId) {
+            return new Key(group, topicId, -1);
+        }
+
+        public boolean isGroupType() {
+            return partition < 0;
+        }
+
         /** Of no group: {@link io.kagami.mirror.core.Completeness} of the partition itself. */
         public static Key ofCompleteness(Uuid topicId, int partition) {
             return new Key(null, topicId, partition);

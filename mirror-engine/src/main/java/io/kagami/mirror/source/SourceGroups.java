@@ -17,11 +17,13 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
@@ -52,7 +54,19 @@ public final class SourceGroups {
     private static final int NAMED_ROWS_MAX = 1_000_000;
 
     private static final int NAMED_ROWS_PER_REQUEST = 10_000;
-    private static final String SHARE_GROUP = "share";
+    /** The group types that the destination cannot coordinate. Their order is stored. */
+    public enum Unsupported {
+        SHARE,
+        STREAMS;
+
+        /** ListGroups reports the group type from version 5 on, and before that only the protocol type. */
+        public static Optional<Unsupported> of(ListedGroup group) {
+            return Stream.of(values())
+                    .filter(type -> type.name().equalsIgnoreCase(group.groupType())
+                            || type.name().equalsIgnoreCase(group.protocolType()))
+                    .findFirst();
+        }
+    }
 
     /**
      * @param known groups that had offsets on the source
@@ -82,7 +96,7 @@ public final class SourceGroups {
         void onProblem(String text);
 
         /** @param complete whether {@link #onProblem} was never called */
-        void onEnd(Set<String> shareGroups, boolean complete);
+        void onEnd(Map<String, Unsupported> unsupported, boolean complete);
     }
 
     private final SourceCluster source;
@@ -95,7 +109,7 @@ public final class SourceGroups {
     /** Groups for which offsets or a final error have arrived. */
     private final Set<String> resolved = new HashSet<>();
 
-    private final Set<String> shareGroups = new HashSet<>();
+    private final Map<String, Unsupported> unsupported = new HashMap<>();
     private boolean complete = true;
 
     public SourceGroups(SourceCluster source, MirrorExecutor executor, Query query, Reader reader) {
@@ -175,9 +189,8 @@ public final class SourceGroups {
             if (!query.selected().matches(group.groupId())) {
                 continue;
             }
-            if (SHARE_GROUP.equalsIgnoreCase(group.groupType()) || SHARE_GROUP.equals(group.protocolType())) {
-                shareGroups.add(group.groupId());
-            } else if (reader.admits(group.groupId())) {
+            Unsupported.of(group).ifPresent(type -> unsupported.put(group.groupId(), type));
+            if (unsupported.get(group.groupId()) != Unsupported.SHARE && reader.admits(group.groupId())) {
                 String id = LongNames.share(group.groupId());
                 listed.get(node).add(id);
                 expected.add(id);
@@ -196,7 +209,7 @@ public final class SourceGroups {
                         problem("no coordinator on the source returned the offsets of group "
                                 + Texts.named(left, Printable::of));
                     }
-                    reader.onEnd(shareGroups, complete);
+                    reader.onEnd(unsupported, complete);
                 });
     }
 

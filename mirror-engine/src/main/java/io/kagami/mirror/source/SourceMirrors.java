@@ -3,6 +3,7 @@ package io.kagami.mirror.source;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.KnownCommon.Memory;
 import io.kagami.mirror.core.LastPosition;
@@ -45,6 +46,9 @@ public final class SourceMirrors {
     private boolean flushing;
     /** By topic, from the last response. */
     private Map<String, View> views = Map.of();
+
+    /** False while the source is known not to support mirrors. */
+    private boolean supported = true;
 
     private record Pending(Set<Uuid> topicIds, Consumer<Response> then) {}
 
@@ -100,6 +104,67 @@ public final class SourceMirrors {
         return LoopRules.judge(topic, mirror.cluster().clusterId(), source.pinned(), views.get(topic));
     }
 
+    /** As {@link #paths}, but {@code then} runs at once if the source does not support mirrors. A failure leaves the last response in effect. */
+    public void refresh(Runnable then) {
+        if (supported) {
+            paths(response -> then.run());
+        } else {
+            then.run();
+        }
+    }
+
+    /** Describes the source's mirrors with their partitions. {@code then} runs at once if it does not support mirrors. */
+    public void describe(Consumer<List<MirrorDescription>> then, Consumer<String> failed) {
+        if (!supported) {
+            then.accept(List.of());
+            return;
+        }
+        source.sendToAny(
+                PrivateMessages.request(
+                        PrivateApi.DESCRIBE_CLUSTER_MIRRORS, new DescribeClusterMirrorsRequest(List.of())),
+                reply -> {
+                    DescribeClusterMirrorsResponse body = body(reply);
+                    Response response = read(body);
+                    remember(response);
+                    if (response.ok()) {
+                        then.accept(body.mirrors());
+                    } else {
+                        failed.accept(response.failure());
+                    }
+                },
+                failure -> {
+                    if (failure instanceof UnsupportedApi) {
+                        then.accept(List.of());
+                    } else {
+                        failed.accept(Texts.reason(failure));
+                    }
+                });
+    }
+
+    /** Whether the topic is a mirror topic on the source, according to the last response. */
+    public boolean isCopy(String topic) {
+        return views.containsKey(topic) && !views.get(topic).ended();
+    }
+
+    /** Whether the source only has a copy of a topic that is written on the destination, or reaches it through another mirror. */
+    public boolean isOwnCopy(String topic) {
+        return isCopy(topic)
+                && !mirror.covers(topic)
+                && mirror.cluster()
+                        .topic(topic)
+                        .filter(local -> loop(topic).isPresent()
+                                || (local.mirror() != null
+                                        && local.desired() != Desired.STOPPED
+                                        && local.topicId().equals(source.topicId(topic))))
+                        .isPresent();
+    }
+
+    /** Whether the source mirrored the topic from the destination and has stopped it. */
+    public boolean isFailedOverCopy(String topic) {
+        View view = views.get(topic);
+        return view != null && view.ended() && mirror.cluster().clusterId().equals(view.sourceClusterId());
+    }
+
     /** The clusters that the topic's records pass through, according to the last response; empty before the source is pinned. */
     public List<String> path(String topic) {
         String from = source.pinned();
@@ -129,7 +194,7 @@ public final class SourceMirrors {
                 List.of(), false, ids.isEmpty() ? null : mirror.cluster().clusterId(), ids);
         source.sendToAny(
                 PrivateMessages.request(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, request),
-                reply -> respond(some, read(reply)),
+                reply -> respond(some, read(body(reply))),
                 failure -> {
                     if (failure instanceof UnsupportedApi) {
                         respond(some, new Response(null, false, Map.of(), Map.of(), Map.of()));
@@ -145,17 +210,24 @@ public final class SourceMirrors {
     }
 
     private void respond(List<Pending> some, Response response) {
-        if (response.ok()) {
-            views = response.topics();
-        }
+        remember(response);
         some.forEach(one -> one.then().accept(response));
     }
 
-    private Response read(Reply reply) {
-        DescribeClusterMirrorsResponse body;
-        try (reply) {
-            body = (DescribeClusterMirrorsResponse) ((PrivateMessage) reply.body()).body();
+    private void remember(Response response) {
+        if (response.ok()) {
+            views = response.topics();
+            supported = response.hasMirrors();
         }
+    }
+
+    private static DescribeClusterMirrorsResponse body(Reply reply) {
+        try (reply) {
+            return (DescribeClusterMirrorsResponse) ((PrivateMessage) reply.body()).body();
+        }
+    }
+
+    private Response read(DescribeClusterMirrorsResponse body) {
         if (body.errorCode() != 0) {
             return Response.failed("the source did not list its mirrors: "
                     + Errors.forCode(body.errorCode()).name() + ": " + body.errorMessage());

@@ -7,7 +7,7 @@ import io.kagami.protocol.status.Notice;
  *
  * @param mirroredEnd the destination's high watermark, or the offset after a quarantined batch that follows it
  * @param lag known only while a live connection confirms the source's end offset
- * @param caughtUpAtMs when the destination last had every record of the source
+ * @param caughtUpAtMs when the destination's committed log last had every record of the source
  * @param responded whether a fetch response has reported the partition since it was assigned to its fetcher
  * @param servedAtMs time of the last response from a broker that serves the partition without an error
  * @param slowedBy the quota or throttle that limits its fetcher, or null

@@ -53,7 +53,9 @@ final class GroupSync {
     private final SourceCluster source;
     private final SyncedGroups synced;
     private final PartitionLeaders leaders;
-    private final Set<String> shareGroups = new TreeSet<>();
+    private final UnsupportedGroups unsupported;
+    /** By topic, when the last round began that synced all its offsets. A predecessor's times would be of another clock, so none is stored. */
+    private final Map<String, Long> syncedAtMs = new HashMap<>();
     /** Whether the last round that covered a topic did so without an error. */
     private final Map<String, Boolean> succeeded = new HashMap<>();
 
@@ -67,6 +69,19 @@ final class GroupSync {
         this.source = source;
         this.synced = synced;
         this.leaders = leaders;
+        this.unsupported = new UnsupportedGroups(mirror);
+    }
+
+    /** Requires that the store is loaded. */
+    void load() {
+        synced.load();
+        unsupported.load();
+    }
+
+    /** The topic's offsets lack at most the source's commits of this long; -1 if that is not known. */
+    long ageMs(String topic) {
+        Long atMs = syncedAtMs.get(topic);
+        return atMs == null ? -1 : mirror.executor().elapsedMs() - atMs;
     }
 
     /** @param stable whether a pending transactional commit is a problem, as it is for a drain */
@@ -79,12 +94,9 @@ final class GroupSync {
         return lastProblems.of(topics);
     }
 
-    /** Selected groups whose offsets cannot be read. They may consume any topic. */
+    /** Selected groups that cannot continue on the destination as they are. They may consume any topic. */
     List<Notice> unsynced() {
-        List<Notice> notes = new ArrayList<>();
-        if (!shareGroups.isEmpty()) {
-            notes.add(StatusCode.SHARE_GROUPS.of(Texts.named(shareGroups, Printable::of)));
-        }
+        List<Notice> notes = new ArrayList<>(unsupported.notices());
         Set<String> denied = source.faults().deniedGroups();
         if (!denied.isEmpty()) {
             notes.add(StatusCode.GROUPS_DENIED.of(Texts.named(denied, Printable::of)));
@@ -105,10 +117,12 @@ final class GroupSync {
 
     void forget(String topic) {
         succeeded.remove(topic);
+        syncedAtMs.remove(topic);
     }
 
     private final class Round implements SourceGroups.Reader {
         private final Done done;
+        private final long startedAtMs = mirror.executor().elapsedMs();
         private final TopicSelector selected = mirror.config().syncs().groups();
         private final Set<At> mirrored = new HashSet<>();
         private final Map<String, Uuid> topics = new HashMap<>();
@@ -428,17 +442,24 @@ final class GroupSync {
         }
 
         @Override
-        public void onEnd(Set<String> listedShareGroups, boolean complete) {
-            // An incomplete round does not disprove what an earlier round found.
-            shareGroups.removeIf(group -> complete || !selected.matches(group));
-            shareGroups.addAll(listedShareGroups);
+        public void onEnd(Map<String, SourceGroups.Unsupported> listed, boolean complete) {
+            unsupported.onListed(listed, complete);
+            unsupported.store(topics.values().iterator().next(), this::notStored, () -> finish(complete));
+        }
+
+        private void finish(boolean complete) {
             if (!complete) {
                 source.faults().deniedGroups().stream()
                         .filter(selected::matches)
                         .forEach(denied::add);
             }
             source.faults().deniedGroups(denied);
-            topics.keySet().forEach(topic -> succeeded.put(topic, !problems.hasFailed(topic)));
+            for (String topic : topics.keySet()) {
+                succeeded.put(topic, !problems.hasFailed(topic));
+                if (problems.of(List.of(topic)).isEmpty()) {
+                    syncedAtMs.put(topic, startedAtMs);
+                }
+            }
             lastProblems = problems;
             mirror.meters().groups(groupCount, skipped.size());
             done.with(Outcome.of(problems.error(), List.of(StatusCode.GROUPS_SYNCED.of(groupCount, offsetCount))));

@@ -33,7 +33,9 @@ final class SyncedGroups {
 
     /** Requires that the store is loaded. */
     void load() {
-        mirror.synced().groupKeys(mirror.name()).forEach(key -> index(key).putIfAbsent(key, NEVER));
+        mirror.synced().groupKeys(mirror.name()).stream()
+                .filter(key -> !key.isGroupType())
+                .forEach(key -> index(key).putIfAbsent(key, NEVER));
     }
 
     private Map<SyncedOffsets.Key, Long> index(SyncedOffsets.Key key) {

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -91,6 +92,24 @@ public final class Syncs {
         receiptOffsets.read(topic, done);
     }
 
+    /** The age of the topics' oldest group offsets; -1 if it is unknown, null if there is no topic or no group is selected. */
+    public Long offsetsAgeMs(Collection<String> topics) {
+        if (topics.isEmpty() || mirror.config().syncs().groups().isEmpty()) {
+            return null;
+        }
+        LongSummaryStatistics ages = topics.stream().mapToLong(groupSync::ageMs).summaryStatistics();
+        return ages.getMin() < 0 ? -1 : ages.getMax();
+    }
+
+    /** Whether this coordinator has yet to sync the topic's offsets. */
+    public boolean awaitsOffsets(String topic) {
+        return groupSync.ageMs(topic) < 0 && !mirror.config().syncs().groups().isEmpty();
+    }
+
+    public void afterGroupRound(Runnable then) {
+        groups.now(then);
+    }
+
     /** Drops what was kept about the topic's groups for its receipt. */
     public void receiptWritten(String topic) {
         comparison.forget(topic);
@@ -133,7 +152,7 @@ public final class Syncs {
     public void begin() {
         configSync.coordinate(true);
         configs.begin();
-        synced.load();
+        groupSync.load();
         groups.begin();
         acls.timer().begin();
     }

@@ -1,5 +1,6 @@
 package io.kagami.broker.api.mirrors;
 
+import io.kagami.broker.core.cluster.Brokers;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.MissingReplicas;
 import io.kagami.broker.core.cluster.OwnTopics;
@@ -15,13 +16,18 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /** Decides whether the partitions that a failover writes to have enough in-sync replicas, now and after the loss of one node. */
 final class FailoverReplicas {
     private FailoverReplicas() {}
 
-    static List<MirrorFinding> check(ClusterImage image, FullDisks disks, String mirror, Predicate<String> selected) {
+    /** @param silent nodes that do not respond; they stay in the ISR until their sessions expire */
+    static List<MirrorFinding> check(
+            ClusterImage image, FullDisks disks, Set<Integer> silent, String mirror, Predicate<String> selected) {
+        List<String> unavailable = new ArrayList<>();
         List<String> blocked = new ArrayList<>();
         List<PartitionImage> waiting = new ArrayList<>();
         List<String> full = new ArrayList<>();
@@ -29,11 +35,20 @@ final class FailoverReplicas {
         List<String> withoutSpare = new ArrayList<>();
         for (TopicImage topic : image.topics().values()) {
             boolean needed = OwnTopics.contains(topic.name())
-                    || (mirror.equals(topic.mirror()) && topic.mirrored() && selected.test(topic.name()));
+                    || (mirror.equals(topic.mirror())
+                            && (topic.mirrored() || topic.stopping())
+                            && selected.test(topic.name()));
             ReplicationPolicy policy = needed ? image.policy(topic) : null;
             for (int number = 0; needed && number < topic.partitions(); number++) {
                 PartitionImage partition = topic.partition(number);
-                if (image.brokers().nodes().size() > 1 && partition.replicationFactor() <= policy.minIsr(partition)) {
+                long responding = partition.isr().stream()
+                        .filter(replica -> !silent.contains(replica))
+                        .count();
+                if (partition.isr().size() >= policy.minIsr(partition)
+                        && (responding < policy.minIsr(partition) || partition.leader() == PartitionImage.NO_LEADER)) {
+                    unavailable.add(topic.name() + "-" + number);
+                }
+                if (policy.lacksSpare(partition.replicationFactor(), image.brokers())) {
                     withoutSpare.add(topic.name() + "-" + number);
                 }
                 if (partition.isr().size() < partition.replicationFactor()) {
@@ -52,8 +67,30 @@ final class FailoverReplicas {
         String steps = MissingReplicas.remedy(waiting, image.brokers());
         add(findings, Severity.ERROR, StatusCode.BELOW_MIN_ISR.of(steps), blocked);
         add(findings, Severity.ERROR, StatusCode.ISR_DISKS_FULL.of(), full);
+        add(findings, Severity.ERROR, StatusCode.REPLICAS_UNAVAILABLE.of(), unavailable);
         add(findings, Severity.WARNING, StatusCode.UNDER_REPLICATED.of(), degraded);
         add(findings, Severity.WARNING, StatusCode.NO_SPARE_REPLICA.of(), withoutSpare);
+        return findings;
+    }
+
+    /** The coordinators' topics are created on first use, which may be after the failover. */
+    static List<MirrorFinding> checkUncreated(ClusterImage image, List<InspectionHandler.LazyTopic> topics) {
+        List<MirrorFinding> findings = new ArrayList<>();
+        Brokers brokers = image.brokers();
+        for (InspectionHandler.LazyTopic topic : topics) {
+            if (image.topics().containsKey(topic.name())) {
+                continue;
+            }
+            ReplicationPolicy policy = ReplicationPolicy.of(topic.name(), Map.of(), brokers, image.brokerConfigs());
+            if (policy.lacksSpare(
+                    Math.min(topic.replicationFactor(), brokers.all().size()), brokers)) {
+                findings.add(new MirrorFinding(
+                        Severity.WARNING,
+                        "REPLICAS",
+                        null,
+                        StatusCode.NO_SPARE_INTERNAL_REPLICA.of(topic.name(), topic.config())));
+            }
+        }
         return findings;
     }
 

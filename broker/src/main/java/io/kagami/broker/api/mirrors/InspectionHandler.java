@@ -40,7 +40,11 @@ import org.apache.kafka.common.protocol.Errors;
  * which can change group offsets, topic configs and ACLs on the destination. The others change nothing.
  */
 public final class InspectionHandler {
+    /** An internal topic that is created on first use, and the config that sets its replication factor. */
+    public record LazyTopic(String name, String config, int replicationFactor) {}
+
     private final Cluster cluster;
+    private final List<LazyTopic> lazyTopics;
     private final Coordinators coordinators;
     private final Inspections inspections;
     private final ConfigAdmission admission;
@@ -49,12 +53,14 @@ public final class InspectionHandler {
 
     public InspectionHandler(
             Cluster cluster,
+            List<LazyTopic> lazyTopics,
             Coordinators coordinators,
             Inspections inspections,
             ConfigAdmission admission,
             Supplier<FullDisks> fullDisks,
             Function<VerifyMirrorRecordsRequest, CompletionStage<VerifyMirrorRecordsResponse>> records) {
         this.cluster = cluster;
+        this.lazyTopics = lazyTopics;
         this.coordinators = coordinators;
         this.inspections = inspections;
         this.admission = admission;
@@ -128,7 +134,9 @@ public final class InspectionHandler {
                     FullDisks disks = fullDisks.get();
                     FailoverDisks.check(cluster.image(), disks, request.mirror(), selected)
                             .ifPresent(findings::add);
-                    findings.addAll(FailoverReplicas.check(cluster.image(), disks, request.mirror(), selected));
+                    findings.addAll(FailoverReplicas.check(
+                            cluster.image(), disks, QuorumHealth.of(cluster).down(), request.mirror(), selected));
+                    findings.addAll(FailoverReplicas.checkUncreated(cluster.image(), lazyTopics));
                     return checked.with(null, findings);
                 });
     }

@@ -12,6 +12,15 @@ public record ReplicationPolicy(int configuredMinIsr, boolean uncleanElection) {
     private static final int INTERNAL_MIN_ISR_OF_VERSION_4 = 2;
 
     static ReplicationPolicy of(TopicImage topic, Brokers brokers, Map<String, Map<String, String>> brokerConfigs) {
+        return of(topic.name(), topic.configs(), brokers, brokerConfigs);
+    }
+
+    /** The topic need not exist. */
+    public static ReplicationPolicy of(
+            String topic,
+            Map<String, String> overrides,
+            Brokers brokers,
+            Map<String, Map<String, String>> brokerConfigs) {
         int minIsr = 1;
         boolean unclean = !brokers.nodes().isEmpty();
         for (BrokerImage node : brokers.nodes()) {
@@ -20,11 +29,11 @@ public record ReplicationPolicy(int configuredMinIsr, boolean uncleanElection) {
         }
         ReplicationPolicy defaults = new ReplicationPolicy(minIsr, unclean)
                 .overriddenBy(brokerConfigs.getOrDefault(ClusterImage.ALL_BROKERS, Map.of()));
-        if (OwnTopics.contains(topic.name())) {
+        if (OwnTopics.contains(topic)) {
             int least = brokers.tracksDamage() ? 1 : INTERNAL_MIN_ISR_OF_VERSION_4;
             defaults = new ReplicationPolicy(Math.max(least, defaults.configuredMinIsr), false);
         }
-        return defaults.overriddenBy(topic.configs());
+        return defaults.overriddenBy(overrides);
     }
 
     /** The values were validated before they were stored. */
@@ -43,5 +52,10 @@ public record ReplicationPolicy(int configuredMinIsr, boolean uncleanElection) {
 
     int minIsr(int replicationFactor) {
         return Math.max(1, Math.min(configuredMinIsr, replicationFactor));
+    }
+
+    /** Whether the loss of one node can leave fewer replicas than the minimum ISR. A single node is not expected to survive that. */
+    public boolean lacksSpare(int replicationFactor, Brokers brokers) {
+        return brokers.nodes().size() > 1 && replicationFactor <= minIsr(replicationFactor);
     }
 }

@@ -114,6 +114,9 @@ public final class LedgerJson {
         if (receipt.groupsOmitted() > 0) {
             map.put("groupsOmitted", receipt.groupsOmitted());
         }
+        if (receipt.offsetsAgeMs() != null) {
+            map.put("offsetsAgeMs", receipt.offsetsAgeMs());
+        }
         if (!receipt.differences().isEmpty()) {
             map.put("differences", receipt.differences());
         }
@@ -227,7 +230,8 @@ public final class LedgerJson {
                                         g.number("ageMs"),
                                         g.has("difference") ? GroupDifference.valueOf(g.text("difference")) : null)),
                         in.texts("differences"),
-                        in.has("groupsOmitted") ? in.integer("groupsOmitted") : 0));
+                        in.has("groupsOmitted") ? in.integer("groupsOmitted") : 0,
+                        in.has("offsetsAgeMs") ? in.number("offsetsAgeMs") : null));
     }
 
     private static PartitionReceipt readPartition(Fields in) {

@@ -16,6 +16,8 @@ import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRules;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.ReplicationPolicy;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.broker.partition.CleaningGate;
@@ -40,6 +42,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -142,6 +145,18 @@ public final class ClusterMetadataPort implements LocalCluster {
     @Override
     public int replicationFactor() {
         return cluster.image().brokers().singleNode() ? 1 : cluster.image().defaultReplicationFactor(replicationFactor);
+    }
+
+    @Override
+    public boolean lacksSpareReplica(String topic, Map<String, String> overrides) {
+        ClusterImage image = cluster.image();
+        int replicas = Stream.ofNullable(image.topics().get(topic))
+                .flatMap(existing -> existing.partitionImages().stream())
+                .mapToInt(PartitionImage::replicationFactor)
+                .min()
+                .orElseGet(this::replicationFactor);
+        return ReplicationPolicy.of(topic, overrides, image.brokers(), image.brokerConfigs())
+                .lacksSpare(replicas, image.brokers());
     }
 
     private Placement placement() {

@@ -352,7 +352,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
                                     key.partition(),
                                     (shard, writer) -> shard.putCompleteness(writer, stored, value))
                             .toCompletableFuture());
-                } else {
+                } else if (!key.isGroupType() || cluster.image().brokers().storesStatusCodes()) {
                     byShard.computeIfAbsent(stored.shard(topic.partitions()), number -> new HashMap<>())
                             .put(stored, value);
                 }

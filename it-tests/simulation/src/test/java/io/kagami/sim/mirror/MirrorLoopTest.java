@@ -1,6 +1,7 @@
 package io.kagami.sim.mirror;
 
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
+import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.errorOf;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.Stops.startRefusal;
@@ -8,7 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
@@ -16,9 +19,13 @@ import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.Admin;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.disk.DiskCall;
@@ -62,6 +69,17 @@ class MirrorLoopTest {
         /** The clusters of a loop have no stored position for each other. */
         MirrorResponse start() {
             return command(PrivateApi.START_MIRROR_TOPICS, Permit.FROM_SCRATCH);
+        }
+
+        CheckClusterMirrorResponse check() {
+            var request = new MirrorTopicsRequest("m", List.of(), List.of(), List.of(), null, null, 30_000L);
+            return send(PrivateApi.CHECK_CLUSTER_MIRROR, request, CheckClusterMirrorResponse.class);
+        }
+
+        List<String> findings() {
+            return check().findings().stream()
+                    .map(finding -> finding.severity() + " " + finding.notice().code())
+                    .toList();
         }
 
         void stop() {
@@ -206,6 +224,58 @@ class MirrorLoopTest {
             assertThat(errorOf(refused)).isNotZero();
             assertThat(refused.toString()).contains(reason);
             assertThat(world.topic("t0")).isNull();
+        });
+    }
+
+    @Test
+    void theFarEndOfAChainReportsTheUpstreamMirror() {
+        chain(4, sites -> {
+            Site third = sites.get(2);
+            assertThat(sites.get(1).findings()).isEmpty();
+            assertThat(third.findings()).containsExactly("WARNING UPSTREAM_MIRROR");
+            assertThat(third.check().findings().get(0).notice().values()).containsEntry("lag", "0");
+
+            ok(sites.get(1).command(PrivateApi.PAUSE_MIRROR_TOPICS));
+            third.world.sleep(1000);
+
+            assertThat(third.findings()).containsExactly("ERROR UPSTREAM_BEHIND");
+            assertThat(third.check().lagMs()).isEqualTo(-1);
+            assertThat(sites.get(3).findings()).contains("WARNING UPSTREAM_CHAIN");
+            assertThat(ok(third.command(PrivateApi.STOP_MIRROR_TOPICS, Permit.DRAIN))
+                            .notices())
+                    .singleElement()
+                    .matches(notice(StatusCode.UPSTREAM_BEHIND, "state", Phase.PAUSED));
+            assertThat(sites.get(3).findings()).isEmpty();
+        });
+    }
+
+    @Test
+    void twoSitesSkipTheCopiesOfTheirOwnTopics() {
+        chain(2, sites -> {
+            Site first = sites.get(0);
+            new Admin(sites.get(1).client).createTopic("t1", 1, 1, Map.of());
+            var everything = new AlterClusterMirrorRequest("m", Map.of("topics.include", ".*"));
+            sites.forEach(site -> ok(site.send(PrivateApi.ALTER_CLUSTER_MIRROR, everything, MirrorResponse.class)));
+            first.world.sleep(6000);
+            var all = new MirrorTopicsRequest("m", List.of("all"), List.of(), List.of());
+
+            sites.forEach(site -> assertThat(site.findings()).isEmpty());
+            assertThat(first.send(
+                                    PrivateApi.PLAN_CLUSTER_MIRROR,
+                                    new PlanClusterMirrorRequest(all, Map.of()),
+                                    PlanClusterMirrorResponse.class)
+                            .findings())
+                    .isEmpty();
+            assertThat(ok(first.send(PrivateApi.START_MIRROR_TOPICS, all, MirrorResponse.class))
+                            .notices())
+                    .singleElement()
+                    .matches(notice(StatusCode.OWN_COPIES, Notice.SUBJECTS, "t0"));
+
+            sites.get(1).stop();
+            assertThat(first.findings()).containsExactly("ERROR COPY_FAILED_OVER");
+
+            first.startAndAwait();
+            assertThat(sites.get(1).findings()).as("after t0 has moved").containsExactly("ERROR NO_ACTIVE_TOPIC");
         });
     }
 }

@@ -1,12 +1,23 @@
 package io.kagami.sim.mirror;
 
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
+import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.ReceiptText;
 import io.kagami.protocol.MirrorMessages;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Map;
@@ -32,22 +43,232 @@ class ReadinessTest {
                 .toList();
     }
 
+    private static List<Notice> notices(List<MirrorFinding> findings, Severity severity) {
+        return findings.stream()
+                .filter(finding -> finding.severity() == severity)
+                .map(MirrorFinding::notice)
+                .toList();
+    }
+
+    private static List<Notice> checked(MirrorWorld world, Severity severity) {
+        return notices(world.operator.check("all").findings(), severity);
+    }
+
+    private static List<Notice> planWarnings(MirrorWorld world) {
+        var start = new MirrorTopicsRequest(MirrorWorld.MIRROR, List.of("all"), List.of(), List.of());
+        return notices(
+                world.operator
+                        .send(
+                                PrivateApi.PLAN_CLUSTER_MIRROR,
+                                new PlanClusterMirrorRequest(start, Map.of()),
+                                PlanClusterMirrorResponse.class)
+                        .findings(),
+                Severity.WARNING);
+    }
+
     @ParameterizedTest
     @CsvSource({"1, 1, true", "2, 2, true", "2, 1, false"})
-    void theCheckWarnsOfPartitionsThatCannotLoseANode(String replicas, String minIsr, boolean warns) {
+    void planStartAndCheckWarnOfPartitionsThatCannotLoseANode(String replicas, String minIsr, boolean warns) {
         simulate(1, 3, Map.of("default.replication.factor", replicas, "min.insync.replicas", minIsr), world -> {
             mirror(world, "t0");
+            world.source.create("new", 1);
+            var warning = notice(StatusCode.NO_SPARE_REPLICA, Notice.SUBJECTS, "t0", "new");
+
             assertThat(findings(world, "all")).isEqualTo(warns ? List.of("WARNING REPLICAS") : List.of());
+            assertThat(planWarnings(world)).filteredOn(warning).hasSize(warns ? 1 : 0);
+            assertThat(ok(world.operator.start("all")).notices())
+                    .filteredOn(warning)
+                    .hasSize(warns ? 1 : 0);
         });
     }
 
     @Test
-    void theCheckWarnsOfStoppedTopicsThatItCovers() {
+    void theCheckWarnsOfAnInternalTopicThatWouldGetOneReplica() {
+        simulate(1, 3, Map.of("transaction.state.log.replication.factor", "1"), world -> {
+            mirror(world, "t0");
+
+            assertThat(checked(world, Severity.WARNING))
+                    .singleElement()
+                    .matches(notice(StatusCode.NO_SPARE_INTERNAL_REPLICA, "topic", "__transaction_state"));
+        });
+    }
+
+    @Test
+    void aSilentNodeDoesNotCountAsInSync() {
+        simulate(
+                1,
+                3,
+                Map.of(
+                        "min.insync.replicas",
+                        "3",
+                        "mirror.state.topic.num.partitions",
+                        "1",
+                        "broker.session.timeout.ms",
+                        "60000"),
+                world -> {
+                    mirror(world, "t0");
+                    Node coordinator = world.leader("__mirror_state", 0);
+                    bystander(world).process().pause();
+                    world.run(4_000);
+
+                    world.operator.via(coordinator, () -> assertThat(checked(world, Severity.ERROR))
+                            .anyMatch(notice(StatusCode.REPLICAS_UNAVAILABLE)));
+                });
+    }
+
+    private static Node bystander(MirrorWorld world) {
+        List<Node> busy = List.of(world.leader("__mirror_state", 0), world.leader("t0", 0));
+        return world.world.nodes().stream()
+                .filter(node -> !busy.contains(node))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void theLagCoversRecordsThatOnlyTheLeaderHas() {
+        simulate(1, 3, Map.of("mirror.state.topic.num.partitions", "1", "replica.lag.time.max.ms", "60000"), world -> {
+            mirror(world, "t0");
+            bystander(world).data().hang(DiskCall::changes);
+            for (int second = 0; second < 5; second++) {
+                world.source.produce(world.source.log("t0", 0), 1);
+                world.run(1_000);
+            }
+
+            assertThat(world.operator.check("all").lagMs()).isGreaterThanOrEqualTo(5_000);
+        });
+    }
+
+    @Test
+    void startAndCheckNameStoppedTopicsAndTheCheckFailsIfTheirSourceGrows() {
         simulate(world -> {
             mirror(world, "t0", "t1");
             ok(world.operator.stop("t0"));
+            var stopped = notice(StatusCode.TOPICS_STOPPED, Notice.SUBJECTS, "t0");
+            assertThat(ok(world.operator.start("all")).notices())
+                    .singleElement()
+                    .matches(stopped);
             assertThat(findings(world, "all")).containsExactly("WARNING STOPPED");
+            assertThat(checked(world, Severity.WARNING)).singleElement().matches(stopped);
+
+            world.applications.produce("t0", 0);
+            world.source.produce(world.source.log("t0", 0), 1);
+            world.crash(false);
+            world.run(3_000);
+            assertThat(checked(world, Severity.ERROR))
+                    .singleElement()
+                    .matches(notice(StatusCode.STOPPED_SOURCE_GROWS, Notice.SUBJECTS, "t0"));
             assertThat(findings(world, "t1")).isEmpty();
+
+            world.source.stopAll();
+            assertThat(checked(world, Severity.WARNING))
+                    .anyMatch(notice(StatusCode.STOPPED_NOT_COMPARED, Notice.SUBJECTS, "t0"));
+        });
+    }
+
+    @Test
+    void aMigratedTopicIsNotNamedOnceItIsExcluded() {
+        simulate(world -> {
+            mirror(world, "t0", "t1");
+            ok(world.operator.drain("t0", 30_000));
+            assertThat(findings(world, "all")).containsExactly("WARNING STOPPED");
+
+            ok(world.operator.alter("topics.exclude", "t0"));
+            world.run(1_000);
+
+            assertThat(findings(world, "all")).isEmpty();
+            assertThat(ok(world.operator.start("all")).notices()).isEmpty();
+        });
+    }
+
+    @Test
+    void checkStopAndReceiptShowTheAgeOfTheOffsets() {
+        simulate(1, 1, Map.of("mirror.metadata.refresh.interval.ms", "60000"), world -> {
+            world.source.groups.commit("g", "t0", 0, 1, -1);
+            mirror(world, "t0");
+            world.run(40_000);
+
+            assertThat(world.operator.check("all").offsetsAgeMs()).isBetween(35_000L, 45_000L);
+            assertThat((Long) world.operator
+                            .cli("mirrors", "--check", "--mirror", "m", "--json")
+                            .json()
+                            .get("offsetsAgeMs"))
+                    .isBetween(35_000L, 45_000L);
+            assertThat(world.operator.cli("mirrors", "--check", "--mirror", "m").out())
+                    .contains("Group offsets are up to ");
+            world.source.stopAll();
+            world.run(30_000);
+            String result = ok(world.operator.stop("t0")).topics().get(0).errorMessage();
+
+            long ageMs = world.operator.receipts().get(0).offsetsAgeMs();
+            assertThat(ageMs).isBetween(65_000L, 80_000L);
+            assertThat(result).contains(ReceiptText.offsetsAge(ageMs));
+        });
+    }
+
+    @Test
+    void aTopicIsNotReadyBeforeItsOffsetsAreSynced() {
+        simulate(1, 1, Map.of("mirror.metadata.refresh.interval.ms", "60000"), world -> {
+            mirror(world, "t0");
+            world.source.produce(world.source.create("new", 1).partitions.get(0), 3);
+            world.source.groups.commit("g", "new", 0, 1, -1);
+            ok(world.operator.start("new"));
+            world.awaitEqual();
+            assertThat(world.committed("g", "new", 0)).isEqualTo(-1);
+
+            assertThat(findings(world, "all")).isEmpty();
+            assertThat(world.committed("g", "new", 0)).isEqualTo(1);
+        });
+    }
+
+    private static List<Notice> addUnsupportedGroups(MirrorWorld world) {
+        world.source.groups.commit("counts", "t0", 0, 1, -1);
+        world.source.groups.streamsGroups.add("counts");
+        world.source.groups.shareGroups.add("workers");
+        return List.of(StatusCode.SHARE_GROUPS.of("workers"), StatusCode.STREAMS_GROUPS.of("counts"));
+    }
+
+    private static List<Notice> groupWarnings(MirrorWorld world) {
+        return checked(world, Severity.WARNING).stream()
+                .map(notice -> notice.with("sync", null))
+                .toList();
+    }
+
+    @Test
+    void planCheckAndDrainNameGroupsThatCannotRunOnTheDestination() {
+        simulate(world -> {
+            List<Notice> groups = addUnsupportedGroups(world);
+            mirror(world, "t0", "t1");
+
+            assertThat(planWarnings(world)).containsAll(groups);
+            assertThat(world.operator.cli("mirrors", "--plan", "--mirror", "m").out())
+                    .contains("a failover is at risk");
+            assertThat(groupWarnings(world)).isEqualTo(groups);
+            assertThat(ok(world.operator.drain("t0", 30_000)).topics().get(0).errorMessage())
+                    .contains(Notice.join(groups));
+            assertThat(world.committed("counts", "t0", 0)).isEqualTo(1);
+
+            world.source.groups.streamsGroups.clear();
+            world.run(3_000);
+            world.source.stopAll();
+            world.crash(false);
+            assertThat(groupWarnings(world)).contains(groups.get(0)).doesNotContain(groups.get(1));
+        });
+    }
+
+    @Test
+    void aNewCoordinatorWithoutASourceNamesThoseGroupsAndClaimsNoOffsetAge() {
+        simulate(1, 3, Map.of("mirror.state.topic.num.partitions", "1"), world -> {
+            List<Notice> groups = addUnsupportedGroups(world);
+            mirror(world, "t0");
+            world.source.stopAll();
+            world.failOver("__mirror_state", 0);
+            world.run(5_000);
+
+            assertThat(groupWarnings(world)).containsAll(groups);
+            assertThat(world.operator.check("all").offsetsAgeMs()).isEqualTo(-1);
+            assertThat(ok(world.operator.stop("t0")).topics().get(0).errorMessage())
+                    .contains(ReceiptText.offsetsAge(-1), Notice.join(groups));
+            assertThat(world.operator.receipts().get(0).offsetsAgeMs()).isEqualTo(-1);
         });
     }
 

@@ -35,6 +35,8 @@ public final class SourceGroups {
     public final Map<String, At> pending = new TreeMap<>();
 
     public final Set<String> shareGroups = new TreeSet<>();
+    /** Those of {@link #committed} that use the streams protocol. */
+    public final Set<String> streamsGroups = new TreeSet<>();
 
     public int requests;
     /** The offsets that were returned for each group and partition. */
@@ -60,7 +62,10 @@ public final class SourceGroups {
         ListGroupsResponseData body = new ListGroupsResponseData();
         for (String group : committed.keySet()) {
             if (coordinator(group) == node || group.equals(listedStill.get(node))) {
-                body.groups().add(new ListedGroup().setGroupId(group).setProtocolType("consumer"));
+                body.groups()
+                        .add(new ListedGroup()
+                                .setGroupId(group)
+                                .setProtocolType(streamsGroups.contains(group) ? "streams" : "consumer"));
             }
         }
         shareGroups.stream().filter(group -> coordinator(group) == node).forEach(group -> body.groups()

@@ -30,6 +30,8 @@ public final class Operation {
     private static final long STOP_EXPIRY_MS = 120_000;
 
     private static final long START_EXPIRY_MS = 600_000;
+    /** They are stored with the result. */
+    private static final int NOTICES_MAX = 20;
 
     private final MirrorExecutor clock;
     private final OperationRequest request;
@@ -39,6 +41,7 @@ public final class Operation {
 
     private final Map<String, TopicResult> results = new TreeMap<>();
     private final List<String> warnings = new ArrayList<>();
+    private final List<Notice> notices = new ArrayList<>();
     private final CompletableFuture<MirrorOperation> outcome = new CompletableFuture<>();
     private long index;
     private State state = State.CHECKING;
@@ -119,6 +122,13 @@ public final class Operation {
         warnings.add(warning);
     }
 
+    public void warn(Notice warning) {
+        warn(warning.text());
+        if (notices.size() < NOTICES_MAX) {
+            notices.add(warning);
+        }
+    }
+
     /** A command must change nothing after this. */
     public boolean hasEnded() {
         return outcome.isDone();
@@ -142,7 +152,8 @@ public final class Operation {
                 errorMessage,
                 List.copyOf(results.values()),
                 List.copyOf(warnings),
-                request.isDryRun() ? null : request.id());
+                request.isDryRun() ? null : request.id(),
+                List.copyOf(notices));
         outcome.complete(new MirrorOperation(
                 request.id(),
                 request.kind(),

@@ -3,6 +3,7 @@ package io.kagami.sim.mirror.swarm;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.fault.MajorityLoss;
@@ -71,7 +72,7 @@ final class Failover {
         MajorityLoss.recoverOn(world.world, survivor);
     }
 
-    /** Runs the CLI's check. If it passes, the source is lost, and so is one node unless there was a warning. */
+    /** Runs the CLI's check. If it passes, the source is lost, and so is one node unless it warned of more than earlier losses. */
     boolean ifReady(boolean mayBreakNode) {
         long checkedAtMs = world.nowMs();
         Operator.CliResult check = world.operator.cli("mirrors", "--check", "--mirror", MirrorWorld.MIRROR, "--json");
@@ -79,10 +80,14 @@ final class Failover {
         if (check.exitCode() != 0) {
             return false;
         }
+        world.auditor.require(
+                check.json().get("offsetsAgeMs") != null,
+                Invariant.READINESS,
+                () -> "The age of the offsets is not stated: " + check);
         world.source.stopAll();
         List<?> kinds = ((List<?>) check.json().get("findings"))
                 .stream().map(finding -> ((Map<?, ?>) finding).get("kind")).toList();
-        if (kinds.isEmpty()
+        if (kinds.stream().allMatch("LEDGER"::equals)
                 && mayBreakNode
                 && !run.hasBrokenNode()
                 && world.world.nodes().size() > 1) {
@@ -97,6 +102,15 @@ final class Failover {
         use(topics, Invariant.READINESS);
         run.outcomes.accept(Outcome.CHECKED_FAILOVER);
         return true;
+    }
+
+    /** If the check passes, every in-sync replica has what the source had before the stated lag, because any of them may be elected. */
+    static void requireStatedLag(MirrorWorld world, String name) {
+        long checkedAtMs = world.nowMs();
+        var check = world.operator.check("all");
+        if (check.findings().stream().allMatch(finding -> finding.severity() == Severity.WARNING)) {
+            world.auditor.claims().checkLoss(world.topic(name), checkedAtMs - Math.max(check.lagMs(), IDLE_MS));
+        }
     }
 
     private void stop(List<TopicImage> topics, Invariant promise, Permit... permits) {

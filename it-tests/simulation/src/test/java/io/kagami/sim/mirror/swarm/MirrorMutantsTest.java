@@ -46,6 +46,16 @@ class MirrorMutantsTest {
                             "FailoverLag.problem(lag, lagMs,",
                             "FailoverLag.problem(0, 0,")),
             mutant(
+                    "the check ignores the source of a stopped topic",
+                    Invariant.READINESS,
+                    Scenario.DRILL_LEAVES_A_TOPIC_STOPPED::run,
+                    never("mirror/coordinator/StoppedTopics", "growth.offsets() > knownLoss(receipt)")),
+            mutant(
+                    "the check counts records that are not replicated",
+                    Invariant.READINESS,
+                    Scenario.CHECK_WITH_A_HUNG_FOLLOWER::run,
+                    edit("mirror/fetch/ReplicatedCatchUp", " && oldest.endOffset() <= committedEnd", "")),
+            mutant(
                     "checksums are not verified",
                     Invariant.IDENTICAL_BATCHES,
                     Scenario.DAMAGED_BATCHES::run,

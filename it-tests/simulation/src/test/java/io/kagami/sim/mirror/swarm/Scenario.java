@@ -147,6 +147,28 @@ enum Scenario {
             world.auditor.claims().checkDrained("t0", response);
         }
     }),
+    DRILL_LEAVES_A_TOPIC_STOPPED(1, world -> {
+        world.source.create("t1", 1);
+        SourceLog log = mirrored(world, 1);
+        ok(world.operator.stop("t0"));
+        world.source.produce(log, 3);
+        world.run(10_000);
+        Failover.requireStatedLag(world, "t0");
+    }),
+    CHECK_WITH_A_HUNG_FOLLOWER(
+            3, Map.of("replica.lag.time.max.ms", "60000", "mirror.state.topic.num.partitions", "1"), world -> {
+                SourceLog log = mirrored(world, 1);
+                world.run(3_000);
+                followers(world).stream()
+                        .filter(node -> !node.equals(world.leader("__mirror_state", 0)))
+                        .findFirst()
+                        .orElseThrow()
+                        .data()
+                        .hang(DiskCall::changes);
+                world.source.produce(log, 1);
+                world.run(4_000);
+                Failover.requireStatedLag(world, "t0");
+            }),
     SILENT_LEADER(3, Map.of("default.replication.factor", "1"), world -> {
         mirrored(world, 3);
         world.kill(world.leader("t0", 0), false);
