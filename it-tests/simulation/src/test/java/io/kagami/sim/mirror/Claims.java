@@ -127,12 +127,16 @@ public final class Claims {
         }
     }
 
-    /** After a failover, the topic has every record that the source had at that time, unless the ledger names it. */
+    /** After a failover, or before it on each in-sync replica, the topic has every record that the source had at that time, unless the ledger names it. */
     public void checkLoss(TopicImage topic, long atMs) {
         for (int number = 0; number < topic.partitions(); number++) {
             ReplicaLog copy = auditor.partition(topic, number).leader();
-            LastPosition position = auditor.stores().position(topic.id(), number);
+            LastPosition position = topic.mirrored() ? null : auditor.stores().position(topic.id(), number);
             long mirrored = position != null ? position.endOffset() : copy.end();
+            for (int node : topic.mirrored() ? topic.partition(number).isr() : List.<Integer>of()) {
+                mirrored = Math.min(mirrored, auditor.log(node, topic, number).end());
+            }
+            long safeEnd = mirrored;
             for (SourceLog log : source.origins(topic.name(), topic.sourceTopicId(), number)) {
                 Map.Entry<Long, Long> end = ends.get(log).lowerEntry(atMs);
                 if (end != null
@@ -142,7 +146,7 @@ public final class Claims {
                     auditor.require(
                             last < mirrored || auditor.stores().inLedger(topic.id(), number, last, last),
                             Invariant.READINESS,
-                            () -> topic.name() + " failed over at " + mirrored + ", but the source ended at "
+                            () -> topic.name() + " fails over at " + safeEnd + ", but the source ended at "
                                     + end.getValue() + " at " + atMs + " ms");
                 }
             }
