@@ -93,7 +93,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     private Runnable command(Operation operation) {
         return switch (operation.request().kind()) {
-            case START -> new StartCommand(mirror, leaders, starter, syncs.failoverChanges(), operation);
+            case START -> new StartCommand(mirror, source, leaders, starter, syncs.failoverChanges(), operation);
             case RESTORE -> new RestoreCommand(mirror, starter, syncs.failoverChanges(), restores, operation);
             case STOP, DRAIN -> stops.command(operation);
             case UNKNOWN ->
@@ -189,7 +189,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     @Override
     public CompletionStage<CheckClusterMirrorResponse> check(TopicRequest request, long maxLagMs) {
         return Stages.of(response ->
-                new ReadinessCheck(mirror, source, leaders, syncs, discovery, request, maxLagMs, response).begin());
+                new ReadinessCheck(mirror, source, leaders, syncs, discovery, receipts, request, maxLagMs, response).begin());
     }
 
     @Override
