@@ -188,8 +188,9 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<CheckClusterMirrorResponse> check(TopicRequest request, long maxLagMs) {
-        return Stages.of(response ->
-                new ReadinessCheck(mirror, source, leaders, syncs, discovery, receipts, request, maxLagMs, response).begin());
+        return Stages.of(response -> new ReadinessCheck(
+                        mirror, source, leaders, syncs, discovery, receipts, request, maxLagMs, response)
+                .begin());
     }
 
     @Override

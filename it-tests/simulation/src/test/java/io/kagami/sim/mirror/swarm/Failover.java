@@ -98,7 +98,8 @@ final class Failover {
                 .toList();
         stop(topics, Invariant.READINESS);
         long lagMs = ((Number) check.json().get("lagMs")).longValue();
-        topics.forEach(topic -> world.auditor.claims().checkLoss(world.topic(topic.name()), checkedAtMs - Math.max(lagMs, IDLE_MS)));
+        topics.forEach(topic ->
+                world.auditor.claims().checkLoss(world.topic(topic.name()), checkedAtMs - Math.max(lagMs, IDLE_MS)));
         use(topics, Invariant.READINESS);
         run.outcomes.accept(Outcome.CHECKED_FAILOVER);
         return true;
