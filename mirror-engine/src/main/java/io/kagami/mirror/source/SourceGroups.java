@@ -54,10 +54,20 @@ public final class SourceGroups {
     private static final int NAMED_ROWS_MAX = 1_000_000;
 
     private static final int NAMED_ROWS_PER_REQUEST = 10_000;
-    /** The group types that the destination cannot coordinate. Their order is stored. */
+    /** The group types that the destination cannot coordinate. The codes are stored. */
     public enum Unsupported {
-        SHARE,
-        STREAMS;
+        SHARE(0),
+        STREAMS(1);
+
+        private final int code;
+
+        Unsupported(int code) {
+            this.code = code;
+        }
+
+        public int code() {
+            return code;
+        }
 
         /** ListGroups reports the group type from version 5 on, and before that only the protocol type. */
         public static Optional<Unsupported> of(ListedGroup group) {

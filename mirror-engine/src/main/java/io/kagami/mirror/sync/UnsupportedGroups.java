@@ -3,7 +3,7 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.ports.SyncedOffsets.Key;
+import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceGroups.Unsupported;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
@@ -31,7 +31,7 @@ public final class UnsupportedGroups {
 
     private final MirrorContext mirror;
     private final Map<String, Unsupported> groups = new TreeMap<>();
-    private final Set<Key> stored = new HashSet<>();
+    private final Set<SyncedOffsets.Key> stored = new HashSet<>();
 
     UnsupportedGroups(MirrorContext mirror) {
         this.mirror = mirror;
@@ -39,9 +39,9 @@ public final class UnsupportedGroups {
 
     /** Requires that the store is loaded. */
     void load() {
-        for (Key key : mirror.synced().groupKeys(mirror.name())) {
+        for (SyncedOffsets.Key key : mirror.synced().groupKeys(mirror.name())) {
             for (Unsupported type : Unsupported.values()) {
-                if (key.isGroupType() && storedType(key) == type.ordinal()) {
+                if (key.isGroupType() && storedType(key) == type.code()) {
                     stored.add(key);
                     groups.put(key.group(), type);
                 }
@@ -49,7 +49,7 @@ public final class UnsupportedGroups {
         }
     }
 
-    private long storedType(Key key) {
+    private long storedType(SyncedOffsets.Key key) {
         return mirror.synced().last(mirror.name(), key).orElse(NONE);
     }
 
@@ -64,14 +64,14 @@ public final class UnsupportedGroups {
     /** Stores what has changed, new groups under the given topic. {@code done} also runs after a failure. */
     void store(Uuid topicId, Consumer<Throwable> failed, Runnable done) {
         stored.removeIf(key -> storedType(key) == NONE);
-        Set<String> known = stored.stream().map(Key::group).collect(Collectors.toSet());
+        Set<String> known = stored.stream().map(SyncedOffsets.Key::group).collect(Collectors.toSet());
         groups.keySet().stream()
                 .filter(group -> !known.contains(group))
-                .forEach(group -> stored.add(Key.ofGroupType(group, topicId)));
-        Map<Key, Long> changes = new HashMap<>();
-        for (Key key : stored) {
+                .forEach(group -> stored.add(SyncedOffsets.Key.ofGroupType(group, topicId)));
+        Map<SyncedOffsets.Key, Long> changes = new HashMap<>();
+        for (SyncedOffsets.Key key : stored) {
             long type =
-                    groups.containsKey(key.group()) ? groups.get(key.group()).ordinal() : NONE;
+                    groups.containsKey(key.group()) ? groups.get(key.group()).code() : NONE;
             if (type != storedType(key) && changes.size() < GROUPS_PER_WRITE) {
                 changes.put(key, type);
             }
