@@ -50,7 +50,7 @@ final class ConfigReference {
             %s
             ## Mirror configs
 
-            Set these in the file passed to `kagami mirrors --create --mirror-config`, or with `kagami configs --alter --entity-type cluster-mirrors`.
+            Set these in the file passed to `kagami mirrors create NAME --mirror-config`, or with `kagami configs --alter --entity-type cluster-mirrors`.
 
             | Key | Default | Type | Description |
             |---|---|---|---|
@@ -135,6 +135,6 @@ final class ConfigReference {
 
     /** Escapes Markdown emphasis outside code spans. */
     private static String prose(String text) {
-        return text.replaceAll("[*_](../?=[^`]*(`[^`]*`[^`]*)*$)", "\\\\$0");
+        return text.replaceAll("[*_](?=[^`]*(`[^`]*`[^`]*)*$)", "\\\\$0");
     }
 }
