@@ -111,4 +111,13 @@ class RowsTest {
         assertThat(lines(LedgerRows.receipts(List.of(receipt))).get(1))
                 .endsWith("the start position left out offsets 2 to 6");
     }
+
+    @Test
+    void aReceiptShowsTheAgeOfItsOffsetsIfItHasOne() {
+        assertThat(LedgerRows.offsetsAge(Map.of("topic", "t", "offsetsAgeMs", 41_500L)))
+                .contains("t: group offsets were up to 41.5 s old");
+        assertThat(LedgerRows.offsetsAge(Map.of("topic", "t", "offsetsAgeMs", -1L)))
+                .contains("t: the age of the group offsets is unknown");
+        assertThat(LedgerRows.offsetsAge(Map.of("topic", "t"))).isEmpty();
+    }
 }
