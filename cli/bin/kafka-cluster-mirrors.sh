@@ -9,4 +9,6 @@ while [ -h "$self" ]; do
     *) self=$(dirname "$self")/$link ;;
   esac
 done
+# Kafka's tool never prompts.
+export KAGAMI_JVM_OPTS="${KAGAMI_JVM_OPTS:-} -Dkagami.interactive=false"
 exec "$(CDPATH= cd -P "$(dirname "$self")" && pwd)/kagami" mirrors "$@"

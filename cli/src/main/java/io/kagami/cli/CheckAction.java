@@ -14,39 +14,53 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/** {@code kagami mirrors --check}: whether a mirror is ready for a failover. */
-final class CheckAction {
+/** {@code kagami mirrors check}: whether a mirror is ready for a failover. */
+@Command(
+        name = "check",
+        customSynopsis = "kagami mirrors check NAME [OPTIONS]",
+        description = {"Exit with 0 only if the mirror is ready for failover."},
+        footer = {"  kagami mirrors check prod --max-lag 10"})
+final class CheckAction extends MirrorAction {
     /** The server may wait for the mirror's coordinator, the source and the partition leaders. */
     static final Duration REQUEST_TIME = Duration.ofSeconds(60);
 
     private static final long MAX_LAG_DEFAULT_S = 30;
     private static final long MAX_LAG_LIMIT_S = 1_000_000_000;
 
+    @Parameters(index = "0", paramLabel = MIRROR_LABEL)
+    private String mirror;
+
+    @Mixin
+    private TopicOptions selection;
+
     @Option(
             names = "--max-lag",
             paramLabel = "SECONDS",
-            description = "With --check: the lag that a failover may lose (default: " + MAX_LAG_DEFAULT_S + ").")
+            description = "The lag that a failover may lose (default: " + MAX_LAG_DEFAULT_S + ").")
     private Long maxLagSeconds;
 
-    /** What is wrong with the options. */
-    Optional<String> usageError(boolean checking) {
-        if (maxLagSeconds != null && !checking) {
-            return Optional.of("--max-lag requires --check");
+    CheckAction(Screen screen, Clusters clusters) {
+        super(screen, clusters);
+    }
+
+    @Override
+    int run() {
+        require(maxLag() >= 0 && maxLag() <= MAX_LAG_LIMIT_S, "--max-lag must be 0 to " + MAX_LAG_LIMIT_S + " seconds");
+        try (Wire wire = connect(REQUEST_TIME)) {
+            return check(wire, selection.request(mirror, List.of()));
         }
-        return maxLag() >= 0 && maxLag() <= MAX_LAG_LIMIT_S
-                ? Optional.empty()
-                : Optional.of("--max-lag must be 0 to " + MAX_LAG_LIMIT_S + " seconds");
     }
 
     private long maxLag() {
         return maxLagSeconds == null ? MAX_LAG_DEFAULT_S : maxLagSeconds;
     }
 
-    /** Returns the exit code. */
-    int run(Wire wire, Screen screen, MirrorTopicsRequest request, boolean json) {
+    private int check(Wire wire, MirrorTopicsRequest request) {
         long maxLagMs = maxLag() * 1000;
         CheckClusterMirrorResponse checked = wire.mirrors(
                 PrivateApi.CHECK_CLUSTER_MIRROR,

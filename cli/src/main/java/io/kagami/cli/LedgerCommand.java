@@ -61,7 +61,7 @@ final class LedgerCommand implements Callable<Integer> {
         try (Wire wire = connection.connect(clusters)) {
             new Ledger(wire).entries(mirror, wanted, entries::add);
             if (entries.isEmpty() && mirror != null) {
-                MirrorsCommand.requireKnown(wire, mirror);
+                ReceiptAction.requireKnown(wire, mirror);
             }
         }
         if (json) {

@@ -4,76 +4,143 @@ import io.kagami.cli.view.Json;
 import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Prints the response to a command that changes a mirror.
  *
  * @param wholeMirror the command is about the mirror itself, not about topics
+ * @param everyTopic print a line for each topic instead of a summary
  */
-record MirrorResult(Screen screen, String mirror, boolean json, boolean wholeMirror, boolean dryRun) {
+record MirrorResult(
+        Screen screen, String mirror, boolean json, boolean wholeMirror, boolean dryRun, boolean everyTopic) {
+    static MirrorResult ofMirror(MirrorAction action, String mirror, boolean dryRun) {
+        return new MirrorResult(action.screen, mirror, action.json, true, dryRun, action.hasFixedLayout());
+    }
+
+    static MirrorResult ofTopics(MirrorAction action, String mirror, boolean dryRun) {
+        return new MirrorResult(action.screen, mirror, action.json, false, dryRun, action.hasFixedLayout());
+    }
+
     /** Returns the exit code. */
-    int print(MirrorResponse answer, String did) {
-        answer.warnings().forEach(warning -> screen.err().println("Warning: " + Printable.text(warning)));
-        List<String> done = new ArrayList<>();
-        List<TopicResult> refused = new ArrayList<>();
-        for (TopicResult topic : answer.topics()) {
-            if (topic.errorCode() == 0) {
-                done.add(topic.topic());
-            } else {
-                refused.add(topic);
-            }
+    int print(MirrorResponse response, String verb) {
+        warnings(response).forEach(screen.err()::println);
+        if (response.errorCode() != 0) {
+            throw refusal(response);
         }
-        boolean ok = answer.errorCode() == 0 && refused.isEmpty();
+        List<TopicResult> done = succeeded(response);
+        boolean ok = done.size() == response.topics().size();
         if (json) {
-            screen.out().println(Json.write(resultJson(answer, ok)));
+            screen.out().println(Json.write(resultJson(response, ok)));
         }
-        if (answer.errorCode() != 0) {
-            throw new Refused("Mirror " + mirror + ": " + Wire.sentence(answer.errorCode(), answer.errorMessage()));
-        }
-        for (TopicResult topic : refused) {
-            screen.err()
-                    .println("kagami: topic " + topic.topic() + ": "
-                            + Printable.text(Wire.sentence(topic.errorCode(), topic.errorMessage())));
-        }
+        errors(response, "kagami: topic ").forEach(screen.err()::println);
+        String lowerCase = verb.toLowerCase(Locale.ROOT);
         if (!json && (!done.isEmpty() || wholeMirror)) {
-            screen.out()
-                    .println(
+            screen.fit(
                             dryRun
                                     ? "Dry run, nothing was changed. The command would have "
-                                            + sentence(did.toLowerCase(Locale.ROOT), done)
-                                    : sentence(did, done));
-            answer.topics().stream()
-                    .filter(topic -> topic.errorCode() == 0 && topic.errorMessage() != null)
-                    .forEach(topic ->
-                            screen.out().println("  " + topic.topic() + ": " + Printable.text(topic.errorMessage())));
-        } else if (!json && refused.isEmpty()) {
-            screen.err()
-                    .println("No topic matches; none was " + did.toLowerCase(Locale.ROOT) + " in mirror " + mirror
-                            + ".");
+                                            + sentence(lowerCase, done)
+                                    : sentence(verb, done))
+                    .forEach(screen.out()::println);
+            notes(done).forEach(screen.out()::println);
+        } else if (!json && ok) {
+            screen.err().println("No topic matches; none was " + lowerCase + " in mirror " + mirror + ".");
         }
         return ok ? Shell.DONE : Shell.FAILED;
     }
 
-    private String sentence(String did, List<String> done) {
-        if (wholeMirror) {
-            return did + " mirror " + mirror + ".";
-        }
-        return did + " " + Numbers.of(done.size(), "topic") + " in mirror " + mirror + ": " + String.join(", ", done);
+    /** Prints a dry run before a prompt. Warnings and refusals come last, where they cannot scroll away. */
+    void printPreview(MirrorResponse response) {
+        List<TopicResult> done = succeeded(response);
+        String heading = response.errorCode() != 0
+                ? "No preview is available: " + Wire.sentence(response.errorCode(), response.errorMessage())
+                : done.isEmpty() && !wholeMirror
+                        ? "Preview: no topic would be changed."
+                        : sentence("Preview for", done);
+        Stream.of(screen.fit(heading), notes(done), warnings(response), errors(response, "Would be refused: "))
+                .flatMap(List::stream)
+                .forEach(screen.terminal().out()::println);
     }
 
-    Map<String, Object> resultJson(MirrorResponse answer, boolean ok) {
+    /** Prints the JSON of a command that has failed as a whole, if JSON is wanted, and returns the exception to throw. */
+    Refused refusal(short errorCode, String errorMessage) {
+        return refusal(new MirrorResponse(errorCode, errorMessage, List.of(), List.of()));
+    }
+
+    private Refused refusal(MirrorResponse response) {
+        if (json) {
+            screen.out().println(Json.write(resultJson(response, false)));
+        }
+        return new Refused("Mirror " + mirror + ": " + Wire.sentence(response.errorCode(), response.errorMessage()));
+    }
+
+    private static List<TopicResult> succeeded(MirrorResponse response) {
+        return response.topics().stream()
+                .filter(topic -> topic.errorCode() == 0)
+                .toList();
+    }
+
+    private static List<String> warnings(MirrorResponse response) {
+        return response.warnings().stream()
+                .map(warning -> "Warning: " + Printable.text(warning))
+                .toList();
+    }
+
+    private List<String> errors(MirrorResponse response, String prefix) {
+        return lines(
+                response.topics().stream().filter(topic -> topic.errorCode() != 0),
+                prefix,
+                topic -> Stream.of(Wire.sentence(topic.errorCode(), topic.errorMessage())));
+    }
+
+    private List<String> notes(List<TopicResult> done) {
+        return lines(
+                        done.stream(),
+                        "  ",
+                        topic -> everyTopic || topic.causes().isEmpty()
+                                ? Stream.ofNullable(topic.errorMessage())
+                                : topic.causes().stream().map(Notice::text))
+                .stream()
+                .flatMap(line -> screen.fit(line).stream())
+                .toList();
+    }
+
+    private List<String> lines(Stream<TopicResult> topics, String prefix, Function<TopicResult, Stream<String>> texts) {
+        if (everyTopic) {
+            return topics.flatMap(topic ->
+                            texts.apply(topic).map(text -> prefix + topic.topic() + ": " + Printable.text(text)))
+                    .toList();
+        }
+        TopicNotes notes = new TopicNotes();
+        topics.forEach(topic -> texts.apply(topic).forEach(text -> notes.add(topic.topic(), text)));
+        return notes.lines(prefix);
+    }
+
+    private String sentence(String verb, List<TopicResult> done) {
+        if (wholeMirror) {
+            return verb + " mirror " + mirror + ".";
+        }
+        List<String> names = done.stream().map(TopicResult::topic).toList();
+        return verb + " " + Numbers.of(names.size(), "topic") + " in mirror " + mirror + ": "
+                + (everyTopic ? String.join(", ", names) : TopicNotes.names(names));
+    }
+
+    Map<String, Object> resultJson(MirrorResponse response, boolean ok) {
         List<Map<String, Object>> results = new ArrayList<>();
-        for (TopicResult topic : answer.topics()) {
+        for (TopicResult topic : response.topics()) {
             Map<String, Object> map = new LinkedHashMap<>();
             map.put("topic", topic.topic());
             map.put("error", topic.errorCode() == 0 ? null : Wire.errorName(topic.errorCode()));
@@ -91,13 +158,16 @@ record MirrorResult(Screen screen, String mirror, boolean json, boolean wholeMir
         map.put("ok", ok);
         if (dryRun) {
             map.put("dryRun", true);
-        } else if (answer.operationId() != null) {
-            map.put("operationId", answer.operationId());
+        } else if (response.operationId() != null) {
+            map.put("operationId", response.operationId());
         }
-        map.put("error", answer.errorCode() == 0 ? null : Wire.errorName(answer.errorCode()));
-        map.put("errorMessage", answer.errorMessage());
+        map.put("error", response.errorCode() == 0 ? null : Wire.errorName(response.errorCode()));
+        map.put("errorMessage", response.errorMessage());
         map.put("topics", results);
-        map.put("warnings", answer.warnings());
+        map.put("warnings", response.warnings());
+        if (!response.notices().isEmpty()) {
+            map.put("notices", NoticeJson.of(response.notices()));
+        }
         return map;
     }
 }

@@ -11,6 +11,7 @@ import io.kagami.protocol.MirrorMessages.MirrorLoss;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.SyncNotes;
@@ -278,7 +279,8 @@ final class MirrorRows {
             String kinds = mirror.losses().stream()
                     .map(loss -> loss.entries() + " " + loss.kind())
                     .collect(Collectors.joining(", "));
-            remarks.add("the loss ledger has entries (" + kinds + "); run kagami ledger --mirror " + mirror.mirror());
+            remarks.add("the loss ledger has entries (" + kinds + "); run "
+                    + CommandText.of("kagami ledger --mirror {mirror}", mirror.mirror()));
         }
         return remarks;
     }
@@ -322,7 +324,8 @@ final class MirrorRows {
             lines.add("keys that were last written before the start position are missing from "
                     + Numbers.of(compacted.size(), "compacted topic") + ": "
                     + compacted.stream().limit(NAMES_MAX).collect(Collectors.joining(", "))
-                    + (compacted.size() > NAMES_MAX ? ", ..." : "") + "; --recover --recopy copies a topic whole");
+                    + (compacted.size() > NAMES_MAX ? ", ..." : "")
+                    + "; kagami mirrors recover with --recopy copies a topic whole");
         }
         return lines;
     }

@@ -14,6 +14,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** Shows an operation's progress: as a bar in a terminal, otherwise as an occasional line on standard error. Thread-safe. */
 final class OperationView {
@@ -28,11 +30,11 @@ final class OperationView {
     private Long printedAtMs;
     private boolean closed;
 
-    /** @param lag shown below the bar of a drain */
-    OperationView(Screen screen, boolean json, Watch lag) {
+    /** @param shown the topics whose lag is shown below the bar of a drain */
+    OperationView(Screen screen, boolean json, String mirror, Predicate<String> shown) {
         this.screen = screen;
         this.live = screen.live() && !json;
-        this.lag = lag;
+        this.lag = new Watch(screen, List.of(mirror), all -> MirrorRows.only(all, shown, false));
         this.panel = new LivePanel(screen);
     }
 
@@ -72,8 +74,19 @@ final class OperationView {
         }
     }
 
+    /** Prints a hint if Ctrl-C ends the process before the view is closed. */
+    void onExit(Supplier<String> hint) {
+        ExitHint.set(() -> {
+            synchronized (this) {
+                closed = true;
+                screen.err().println("\n" + hint.get());
+            }
+        });
+    }
+
     /** A poll that is still in flight shows nothing after this. */
     synchronized void close() {
+        ExitHint.clear();
         closed = true;
         if (live) {
             panel.draw(List.of());

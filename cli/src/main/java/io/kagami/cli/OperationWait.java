@@ -13,6 +13,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.CommandText;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Collection;
@@ -46,6 +47,8 @@ final class OperationWait {
     private volatile long deadlineMs;
     private volatile boolean seen;
     private volatile boolean dryRun;
+    /** The broker is of a release without operations. */
+    private volatile boolean unsupported;
     /** Why the command's own response will not come; null while it may. */
     private volatile String lost;
 
@@ -105,6 +108,7 @@ final class OperationWait {
     }
 
     private MirrorResponse await(long drainMs) {
+        view.onExit(this::interruption);
         inBackground("operation-progress", () -> {
             if (isPendingAfterPause()) {
                 try (Wire wire = connect.get()) {
@@ -119,7 +123,7 @@ final class OperationWait {
         } catch (InterruptedException e) {
             result.cancel(false);
             Thread.currentThread().interrupt();
-            throw unfinished("Interrupted.");
+            throw new Refused(interruption(), e);
         } finally {
             view.close();
         }
@@ -144,6 +148,10 @@ final class OperationWait {
                     result.complete(operation.result());
                 }
             } catch (Refused e) {
+                if (!seen && Wire.isUnsupported(e)) {
+                    awaitWithoutPolls();
+                    return;
+                }
                 wire.client().learn(brokers);
                 problem = " " + e.getMessage();
                 if (lost != null && ++strikes >= POLLS_MAX) {
@@ -154,6 +162,25 @@ final class OperationWait {
                 throw unfinished("No progress for " + PATIENCE_MS / 1000 + " s." + problem);
             }
         } while (isPendingAfterPause());
+    }
+
+    private void awaitWithoutPolls() {
+        unsupported = true;
+        while (isPendingAfterPause()) {
+            if (lost != null || nowMs() >= deadlineMs) {
+                throw unfinished(lost != null ? lost : "The broker has not responded in time.");
+            }
+        }
+    }
+
+    private String interruption() {
+        return dryRun || unsupported
+                ? unfinished("Interrupted.").getMessage()
+                : "Interrupted, but the operation is not cancelled. To get its result:\n  " + waitCommand();
+    }
+
+    private String waitCommand() {
+        return CommandText.of("kagami mirrors wait {mirror}", mirror) + " " + id;
     }
 
     private boolean isPendingAfterPause() {
@@ -171,6 +198,6 @@ final class OperationWait {
         }
         return new Refused(cause
                 + " The command may or may not have been applied, and may still continue. Run it again"
-                + (seen ? ", or get its result with: kagami mirrors --wait " + id + " --mirror " + mirror : "."));
+                + (seen ? ", or get its result with: " + waitCommand() : "."));
     }
 }

@@ -8,6 +8,7 @@ import io.kagami.cli.view.Table;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.PlannedTopic;
@@ -20,15 +21,53 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
 
-/** {@code kagami mirrors --plan}: what a start would do, and what would keep it from working. */
-record PlanAction(Wire wire, Screen screen, boolean json) {
+/** {@code kagami mirrors plan}: what a start would do, and what would keep it from working. */
+@Command(
+        name = "plan",
+        customSynopsis = "kagami mirrors plan NAME [OPTIONS]",
+        description = {
+            "Preview a start: topics, ACLs, name clashes, configs and disk.",
+            "With --source or --mirror-config, it plans a mirror that does not exist yet."
+        },
+        footer = {"  kagami mirrors plan prod --source kafka1:9092", "  kagami mirrors plan prod --topics 'orders.*'"})
+final class PlanAction extends MirrorAction {
     /** The server may wait for the mirror's coordinator and for every source broker. */
     static final Duration REQUEST_TIME = Duration.ofSeconds(150);
 
-    /** Returns the exit code. */
-    int run(PlanClusterMirrorRequest request, MirrorFile file) {
-        String mirror = request.start().mirror();
+    @Parameters(index = "0", paramLabel = MIRROR_LABEL)
+    private String mirror;
+
+    @Mixin
+    private TopicOptions selection;
+
+    @Mixin
+    private SourceOptions source;
+
+    @Mixin
+    private TruncationOptions truncation;
+
+    PlanAction(Screen screen, Clusters clusters) {
+        super(screen, clusters);
+    }
+
+    @Override
+    int run() {
+        MirrorTopicsRequest start = selection.request(mirror, truncation.options());
+        MirrorFile file = source.read(this, mirror);
+        Map<String, String> configs = source.definesMirror() ? source.configs(this, file) : Map.of();
+        require(
+                !source.definesMirror() || !configs.isEmpty(),
+                "--mirror-config is empty: set bootstrap.servers or use --source");
+        try (Wire wire = connect(REQUEST_TIME)) {
+            return plan(wire, new PlanClusterMirrorRequest(start, configs), file);
+        }
+    }
+
+    private int plan(Wire wire, PlanClusterMirrorRequest request, MirrorFile file) {
         PlanClusterMirrorResponse plan =
                 wire.mirrors(PrivateApi.PLAN_CLUSTER_MIRROR, request, PlanClusterMirrorResponse.class);
         file.check(plan.errorCode(), plan.errorMessage());

@@ -8,6 +8,7 @@ import io.kagami.protocol.Causes;
 import io.kagami.protocol.config.InvalidConfig;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Properties;
 import java.util.stream.Stream;
 import picocli.CommandLine;
@@ -26,7 +27,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "  kagami demo --once",
             "  kagami server conf/kagami.properties",
-            "  kagami mirrors --create --mirror prod --source kafka1:9092",
+            "  kagami mirrors create prod --source kafka1:9092",
             "  kagami help mirrors",
             "",
             "Exit codes: 0 success, 1 failure (details on stderr), 2 usage error."
@@ -47,16 +48,18 @@ public final class Shell implements Runnable {
     /** Entry of bin/kagami for everything but the server itself. */
     public static void main(String[] args) {
         Screen screen = Screen.ofProcess();
-        int code = commandLine(screen, Clusters.overNetty()).execute(args);
+        ExitHint.install();
+        int code = commandLine(screen, Clusters.overNetty(), args).execute(args);
         screen.out().flush();
         screen.err().flush();
         System.exit(code);
     }
 
-    static CommandLine commandLine(Screen screen, Clusters clusters) {
+    /** @param arguments those that will be executed; without any, the model has every command */
+    static CommandLine commandLine(Screen screen, Clusters clusters, String... arguments) {
         CommandLine line = new CommandLine(new Shell())
                 .addSubcommand(new ServerCommand())
-                .addSubcommand(new MirrorsCommand(screen, clusters))
+                .addSubcommand(MirrorsCommand.commandLine(screen, clusters, List.of(arguments)))
                 .addSubcommand(new ConfigsCommand(screen, clusters))
                 .addSubcommand(new TopicsCommand(screen, clusters))
                 .addSubcommand(new GroupsCommand(screen, clusters))
@@ -92,7 +95,10 @@ public final class Shell implements Runnable {
                             + (mayShowSecret
                                     ? "Unknown or unmatched arguments, not shown because they may contain a secret. Quote values that have spaces."
                                     : wrong.getMessage()));
-            CommandLine.UnmatchedArgumentException.printSuggestions(wrong, screen.err());
+            MirrorsCommand.suggestion(wrong)
+                    .ifPresentOrElse(
+                            screen.err()::println,
+                            () -> CommandLine.UnmatchedArgumentException.printSuggestions(wrong, screen.err()));
             screen.err().println("Try '" + name + " --help'.");
             return WRONG_USAGE;
         });

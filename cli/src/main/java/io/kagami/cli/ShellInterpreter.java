@@ -3,6 +3,7 @@ package io.kagami.cli;
 import io.kagami.cli.shell.Foreground;
 import io.kagami.cli.shell.Script;
 import io.kagami.cli.shell.Words;
+import io.kagami.cli.view.Keyboard;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;
 import java.io.BufferedReader;
@@ -39,9 +40,14 @@ final class ShellInterpreter {
             "--remove",
             "--yes");
 
+    /** The subcommands of {@code mirrors} that change the cluster. */
+    private static final Set<String> MIRROR_CHANGES =
+            Set.of("create", "apply", "start", "pause", "resume", "drain", "failover", "recover", "restore", "delete");
+
     private final Screen screen;
     private final ShellConnection connection;
     private final Foreground foreground;
+    private Keyboard keyboard;
     private boolean exited;
 
     ShellInterpreter(Screen screen, ShellConnection connection) {
@@ -93,8 +99,10 @@ final class ShellInterpreter {
             return Shell.DONE;
         }
         // Commands keep their options and results in fields, so every line gets new ones.
-        Foreground.Result result = run(own ->
-                Shell.commandLine(own, connection).setExpandAtFiles(false).execute(arguments.toArray(String[]::new)));
+        String[] words = arguments.toArray(String[]::new);
+        Foreground.Result result = run(own -> Shell.commandLine(own.with(keyboard), connection, words)
+                .setExpandAtFiles(false)
+                .execute(words));
         if (arguments.equals(List.of("help"))) {
             screen.out()
                     .println(
@@ -115,6 +123,11 @@ final class ShellInterpreter {
         screen.out().flush();
         screen.err().flush();
         return result;
+    }
+
+    /** Lets commands ask for confirmation. Those of a script never do. */
+    void promptWith(Keyboard terminal) {
+        keyboard = terminal;
     }
 
     /** Any thread may call it. */
@@ -147,12 +160,14 @@ final class ShellInterpreter {
         String text = abandoned
                 ? "The command has not stopped yet. Its output is discarded, and it ends with the shell at the latest."
                 : "Cancelled.";
-        if (arguments.contains("--dry-run") || arguments.stream().noneMatch(CHANGES::contains)) {
+        String action = arguments.size() > 1 && arguments.get(0).equals("mirrors") ? arguments.get(1) : "";
+        boolean changes = MIRROR_CHANGES.contains(action) || arguments.stream().anyMatch(CHANGES::contains);
+        if (arguments.contains("--dry-run") || !changes) {
             return text;
         }
         return text
-                + (arguments.contains("--drain")
-                        ? " The broker may continue the drain and fail over. To prevent that, run mirrors --pause."
+                + (arguments.contains("--drain") || action.equals("drain")
+                        ? " The broker may continue the drain and fail over. To prevent that, run mirrors pause."
                         : " The broker may still apply the change. Check the result before you continue.");
     }
 }

@@ -9,6 +9,7 @@ import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.PatternMatch;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -24,8 +25,8 @@ record SourceReport(String status, MirrorHealth health, List<PatternMatch> match
     static SourceReport of(Wire wire, String mirror) {
         MirrorDescription described;
         try {
-            described = MirrorsCommand.described(
-                            wire, new DescribeClusterMirrorsRequest(List.of(mirror), false, null, List.of(), true))
+            described = wire.describeMirrors(
+                            new DescribeClusterMirrorsRequest(List.of(mirror), false, null, List.of(), true))
                     .get(0);
         } catch (Refused e) {
             return new SourceReport(
@@ -43,8 +44,10 @@ record SourceReport(String status, MirrorHealth health, List<PatternMatch> match
                                     ? "timed out waiting for " + described.sourceBootstrapServers()
                                             + "; check the addresses and firewalls"
                                     : status)
-                            + ". The mirror keeps retrying. To change it: kagami configs --alter --entity-type cluster-mirrors --entity-name "
-                            + mirror + " --add-config-file FILE");
+                            + ". The mirror keeps retrying. To change it: "
+                            + CommandText.of(
+                                    "kagami configs --alter --entity-type cluster-mirrors --entity-name {mirror} --add-config-file FILE",
+                                    mirror));
         }
         warnings.addAll(check.warnings());
         return new SourceReport(status, health, check.matches(), warnings);

@@ -124,7 +124,7 @@ final class TopicsCommand implements Callable<Integer> {
                         .isPresent())
                 .isPresent();
         if (known) {
-            for (MirrorDescription mirror : MirrorsCommand.described(wire, List.of())) {
+            for (MirrorDescription mirror : wire.describeMirrors(List.of())) {
                 mirror.topics().forEach(topic -> topic.partitions()
                         .forEach(p -> mirrors.put(
                                 new TopicPartition(topic.topic(), p.partition()),

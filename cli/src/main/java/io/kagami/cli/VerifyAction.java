@@ -15,46 +15,58 @@ import io.kagami.protocol.MirrorMessages.Severity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code kagami mirrors --verify}: its options, its progress bar and its output. */
-final class VerifyAction {
+/** {@code kagami mirrors verify}: its options, its progress bar and its output. */
+@Command(
+        name = "verify",
+        customSynopsis = "kagami mirrors verify NAME [OPTIONS]",
+        description = {
+            "Compare records, offsets, configs and ACLs with the source.",
+            "Reads every replica, and exits with 1 if anything differs."
+        },
+        footer = {
+            "  kagami mirrors verify prod --rate 20M",
+            "  kagami mirrors verify prod --topics orders --partitions 0 --from-offset 1000"
+        })
+final class VerifyAction extends MirrorAction {
     private static final int BAR_WIDTH = 30;
+
+    @Parameters(index = "0", paramLabel = MIRROR_LABEL)
+    private String mirror;
+
+    @Mixin
+    private TopicOptions selection;
 
     @Option(
             names = "--partitions",
             paramLabel = "N",
             split = ",",
-            description = "With --verify: only these partitions, comma-separated.")
+            description = "Only these partitions, comma-separated.")
     private Set<Integer> partitions;
 
-    @Option(names = "--from-offset", paramLabel = "OFFSET", description = "With --verify: the first offset to compare.")
+    @Option(names = "--from-offset", paramLabel = "OFFSET", description = "The first offset to compare.")
     private Long fromOffset;
 
-    @Option(
-            names = "--to-offset",
-            paramLabel = "OFFSET",
-            description = "With --verify: the offset after the last one to compare.")
+    @Option(names = "--to-offset", paramLabel = "OFFSET", description = "The offset after the last one to compare.")
     private Long toOffset;
 
     @Option(
             names = "--rate",
             paramLabel = "BYTES",
             converter = RateConverter.class,
-            description = "With --verify: read at most this much per second from the source, such as 500K or 20M.")
+            description = "Read at most this much per second from the source, such as 500K or 20M.")
     private Long rate;
 
-    @Option(
-            names = "--compacted",
-            description = "With --verify: compare as compacted topics, for those that were compacted earlier.")
+    @Option(names = "--compacted", description = "Compare as compacted topics, for those that were compacted earlier.")
     private boolean compacted;
 
     /** Reads bytes per second, with an optional decimal suffix. */
@@ -73,19 +85,19 @@ final class VerifyAction {
         }
     }
 
-    /** What is wrong with the options. */
-    Optional<String> usageError(boolean verifying) {
-        if (!verifying
-                && (compacted
-                        || Stream.of(partitions, fromOffset, toOffset, rate).anyMatch(Objects::nonNull))) {
-            return Optional.of("--partitions, --from-offset, --to-offset, --rate and --compacted require --verify");
+    VerifyAction(Screen screen, Clusters clusters) {
+        super(screen, clusters);
+    }
+
+    @Override
+    int run() {
+        require(
+                from() >= 0 && (partitions == null || partitions.stream().allMatch(number -> number >= 0)),
+                "--partitions and --from-offset must not be negative");
+        require(to() > from(), "--to-offset is exclusive and must be above --from-offset");
+        try (Wire wire = connect(Verification.REQUEST_TIME)) {
+            return verify(wire, selection.request(mirror, List.of()));
         }
-        if (from() < 0 || (partitions != null && partitions.stream().anyMatch(number -> number < 0))) {
-            return Optional.of("--partitions and --from-offset must not be negative");
-        }
-        return to() > from()
-                ? Optional.empty()
-                : Optional.of("--to-offset is exclusive and must be above --from-offset");
     }
 
     private long from() {
@@ -96,8 +108,7 @@ final class VerifyAction {
         return toOffset == null ? Long.MAX_VALUE : toOffset;
     }
 
-    /** Returns the exit code. */
-    int run(Wire wire, Screen screen, MirrorTopicsRequest request, boolean json) {
+    private int verify(Wire wire, MirrorTopicsRequest request) {
         VerifyScope scope = new VerifyScope(
                 request.mirror(),
                 request.topics(),

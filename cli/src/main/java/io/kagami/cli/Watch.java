@@ -35,7 +35,7 @@ final class Watch {
     /** Describes the mirrors once. */
     List<String> lines(Wire wire, int reservedRows) {
         progress.onDescribed(
-                filter.apply(MirrorsCommand.described(wire, mirrors)),
+                filter.apply(wire.describeMirrors(mirrors)),
                 InstantSource.system().millis());
         if (!screen.live()) {
             return List.of(progress.summaryWithSources());

@@ -60,11 +60,15 @@ class CompletionTest {
             salvage _                                             | list produce read
             help storage a                                        | add-scram adopt
             help storage r                                        | recover
-            mirrors --pau                                         | --pause
-            mirrors --stop --pau                                  | ''
-            mirrors --json --js                                   | ''
-            mirrors --topics orders --top                         | --topics
-            mirrors --watch --js                                  | --json
+            mirrors re                                            | receipt recover restore resume
+            help mirrors f                                        | failover
+            mirrors failover _                                    | prod
+            mirrors failover prod --f                             | --force
+            mirrors drain prod --topics o                         | orders
+            topics --list --desc                                  | ''
+            mirrors list --json --js                              | ''
+            mirrors pause prod --topics orders --top              | --topics
+            mirrors describe --watch --js                         | --json
             mirrors --mirror _                                    | prod
             mirrors --mirror=p                                    | --mirror=prod
             mirrors --topics a                                    | all audit
@@ -90,7 +94,7 @@ class CompletionTest {
         Files.createDirectory(home.resolve("conf"));
         Files.createFile(home.resolve("client.properties"));
         Files.createFile(home.resolve(".hidden"));
-        assertThat(complete("mirrors --mirror-config ~/")).isEqualTo("~/client.properties ~/conf/");
+        assertThat(complete("mirrors create m --mirror-config ~/")).isEqualTo("~/client.properties ~/conf/");
         assertThat(complete("salvage read ~/.")).isEqualTo("~/.hidden");
         assertThat(complete("salvage read ~/missing/")).isEmpty();
     }
@@ -118,6 +122,7 @@ class CompletionTest {
     void theScriptsKnowNestedCommandsOptionsAndChoices(String dialect) {
         ShellRun cli = new ShellRun();
         assertThat(cli.run("completion", dialect)).isZero();
-        assertThat(cli.out()).contains("add-scram", "--survivors", "--drain", "--from-offset", "cluster-mirrors");
+        assertThat(cli.out())
+                .contains("add-scram", "--survivors", "failover", "--max-lag", "--from-offset", "cluster-mirrors");
     }
 }

@@ -28,10 +28,11 @@ class InspectionCommandsTest {
             --verify --mirror m --rate 0                        | expected bytes per second above 0
             --verify --mirror m --from-offset 5 --to-offset 5   | --to-offset is exclusive
             --verify --mirror m --partitions=-1                 | must not be negative
-            --describe --rate 1M                                | require --verify
+            --describe --rate 1M                                | --rate requires --verify
             --check --mirror m --max-lag=-1                     | --max-lag must be 0 to
             --list --max-lag 5                                  | --max-lag requires --check
-            --start --mirror m --topics t --start-position latest | set topics.start.position with kagami configs
+            --start --mirror m --topics t --start-position latest | requires --create or --plan
+            --plan --mirror m --start-position latest           | set topics.start.position with kagami configs
             --check --mirror m --source a:1                     | --source requires --create or --plan
             """)
     void wrongUsageSendsNothing(String arguments, String message) {

@@ -1,5 +1,6 @@
 package io.kagami.cli;
 
+import io.kagami.cli.view.Keyboard;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.client.ClusterClient;
 import java.io.PrintWriter;
@@ -18,6 +19,8 @@ final class ShellRun {
 
     /** Out is a terminal. */
     boolean live;
+    /** Null if the input is not a terminal. */
+    Keyboard keyboard;
 
     ShellRun() {
         asked = cluster;
@@ -34,10 +37,13 @@ final class ShellRun {
         patience = null;
         Screen screen =
                 new Screen(new PrintWriter(outText, true), new PrintWriter(errText, true), live, 80, true, false);
-        return Shell.commandLine(screen, options -> {
-                    patience = patience == null ? options.requestTimeout() : patience;
-                    return asked;
-                })
+        return Shell.commandLine(
+                        screen.with(keyboard),
+                        options -> {
+                            patience = patience == null ? options.requestTimeout() : patience;
+                            return asked;
+                        },
+                        args)
                 .execute(args);
     }
 

@@ -213,7 +213,7 @@ public final class Demo implements AutoCloseable {
         }
     }
 
-    /** Runs {@code kagami mirrors --verify}. The demo's broker has no authorizer, so only the records decide. */
+    /** Runs {@code kagami mirrors verify}. The demo's broker has no authorizer, so only the records decide. */
     private boolean verify(Map<TopicPartition, Long> sourceEnds) {
         steps.begin("Comparing every record batch with the source");
         VerifyReport report;
@@ -294,7 +294,7 @@ public final class Demo implements AutoCloseable {
         steps.print("");
         steps.print("Try next, in another terminal:");
         if (failedOver) {
-            steps.print("  " + plan.command() + " mirrors --receipt --mirror " + MIRROR + at);
+            steps.print("  " + plan.command() + " mirrors receipt " + MIRROR + at);
             steps.print("  " + plan.command() + " topics --describe" + at);
             steps.print("  " + plan.command() + " groups --describe" + at);
         } else {
@@ -307,7 +307,7 @@ public final class Demo implements AutoCloseable {
     }
 
     private void whatNextWhileMirroring(String source, String at) {
-        steps.print("  " + plan.command() + " mirrors --describe --watch" + at);
+        steps.print("  " + plan.command() + " mirrors describe --watch" + at);
         steps.print("  " + plan.command() + " topics --describe" + at);
         steps.print("  " + plan.command() + " groups --describe --bootstrap-server " + source
                 + (plan.commandConfig() == null
@@ -315,7 +315,7 @@ public final class Demo implements AutoCloseable {
                         : " --command-config " + plan.commandConfig().toAbsolutePath()));
         if (plan.source() == null) {
             steps.print("  kcat -C -b " + kagami.bootstrap() + " -t orders -o beginning -c 3 -f '%o %k %s\\n'");
-            steps.print("  " + plan.command() + " mirrors --stop --mirror " + MIRROR + " --topics orders" + at);
+            steps.print("  " + plan.command() + " mirrors failover " + MIRROR + " --topics orders" + at);
         }
     }
 

@@ -59,7 +59,8 @@ public final class Completions {
                 command = command.subcommands().get(word).getCommandSpec();
             }
         }
-        if (help || (!command.subcommands().isEmpty() && !prefix.startsWith("-"))) {
+        boolean afterCommand = before.get(before.size() - 1).equals(command.name());
+        if (help || (afterCommand && !command.subcommands().isEmpty() && !prefix.startsWith("-"))) {
             return command.subcommands().keySet().stream();
         }
         OptionSpec previous = command.optionsMap().get(before.get(before.size() - 1));
@@ -72,7 +73,10 @@ public final class Completions {
             return values(attached, before, prefix.substring(equals + 1)).map(prefix.substring(0, equals + 1)::concat);
         }
         if (!prefix.startsWith("-") && !command.positionalParameters().isEmpty()) {
-            return values(command.positionalParameters().get(0), before, prefix);
+            ArgSpec first = command.positionalParameters().get(0);
+            if (afterCommand || !isMirror(first)) {
+                return values(first, before, prefix);
+            }
         }
         return options(command, before);
     }
@@ -101,13 +105,21 @@ public final class Completions {
         }
         boolean otherCluster = before.stream()
                 .anyMatch(word -> word.startsWith("--bootstrap-server") || word.startsWith("--command-config"));
-        if (otherCluster || !(argument instanceof OptionSpec option)) {
+        if (otherCluster) {
             return Stream.empty();
+        }
+        if (!(argument instanceof OptionSpec option)) {
+            return isMirror(argument) ? names.apply(Resource.MIRRORS).stream() : Stream.empty();
         }
         Stream<String> all = resources(option, before);
         int comma = option.isMultiValue() ? prefix.lastIndexOf(',') : -1;
         // A group id may itself contain a comma.
         return comma < 0 ? all : all.flatMap(name -> Stream.of(name, prefix.substring(0, comma + 1) + name));
+    }
+
+    private static boolean isMirror(ArgSpec parameter) {
+        return parameter.paramLabel().equals("NAME")
+                && parameter.command().parent().name().equals("mirrors");
     }
 
     static boolean isPath(ArgSpec argument) {

@@ -89,6 +89,21 @@ public final class Prompt implements AutoCloseable {
         }
     }
 
+    /** Reads a reply, without history or completion. Returns null after Ctrl-C or Ctrl-D. */
+    public String ask(String question) {
+        try {
+            return LineReaderBuilder.builder()
+                    .terminal(terminal)
+                    .parser(new WordParser())
+                    .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
+                    .build()
+                    .readLine(question);
+        } catch (UserInterruptException | EndOfFileException e) {
+            Thread.interrupted();
+            return null;
+        }
+    }
+
     private static void complete(
             Completions completions, LineReader editor, ParsedLine line, List<Candidate> candidates) {
         try {

@@ -297,7 +297,7 @@ public final class MirrorProgress {
                 .orElse(Numbers.UNKNOWN);
     }
 
-    private static int rank(String state) {
+    static int rank(String state) {
         return switch (state) {
             case FAILED -> 0;
             case UNKNOWN -> 1;
@@ -323,7 +323,7 @@ public final class MirrorProgress {
     }
 
     /** The sum, or -1 when there is nothing to sum or a part is unknown. */
-    private static long sum(List<Long> parts) {
+    static long sum(List<Long> parts) {
         return parts.isEmpty() || parts.stream().anyMatch(part -> part < 0)
                 ? -1
                 : parts.stream().mapToLong(Long::longValue).sum();

@@ -5,7 +5,9 @@ import java.io.FileOutputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * Where the CLI prints.
@@ -16,9 +18,27 @@ import java.util.function.Supplier;
  * @param size the current size of that terminal
  * @param unicode block characters may be used
  * @param colour colours may be used
+ * @param keyboard null unless an operator can reply to a prompt
  */
 public record Screen(
-        PrintWriter out, PrintWriter err, boolean live, Supplier<TerminalSize> size, boolean unicode, boolean colour) {
+        PrintWriter out,
+        PrintWriter err,
+        boolean live,
+        Supplier<TerminalSize> size,
+        boolean unicode,
+        boolean colour,
+        Keyboard keyboard) {
+    /** A screen without a keyboard. */
+    public Screen(
+            PrintWriter out,
+            PrintWriter err,
+            boolean live,
+            Supplier<TerminalSize> size,
+            boolean unicode,
+            boolean colour) {
+        this(out, err, live, size, unicode, colour, null);
+    }
+
     /** A screen of a fixed width and the standard height. */
     public Screen(PrintWriter out, PrintWriter err, boolean live, int columns, boolean unicode, boolean colour) {
         this(out, err, live, () -> new TerminalSize(columns, TerminalSize.STANDARD.rows()), unicode, colour);
@@ -30,7 +50,33 @@ public record Screen(
         Supplier<TerminalSize> size = live ? new SttySize() : () -> TerminalSize.STANDARD;
         boolean unicode = Boolean.parseBoolean(System.getProperty("kagami.unicode", "true"));
         boolean colour = live && System.getenv("NO_COLOR") == null;
-        return new Screen(writer(FileDescriptor.out), writer(FileDescriptor.err), live, size, unicode, colour);
+        Screen screen = new Screen(writer(FileDescriptor.out), writer(FileDescriptor.err), live, size, unicode, colour);
+        return Boolean.getBoolean("kagami.interactive")
+                ? screen.with(Keyboard.ofProcess(screen.terminal().out()))
+                : screen;
+    }
+
+    public Screen with(Keyboard other) {
+        return new Screen(out, err, live, size, unicode, colour, other);
+    }
+
+    /** The screen for a dialogue, which must stay out of redirected output. */
+    public Screen terminal() {
+        return live ? this : plain(err, err);
+    }
+
+    /** Escapes text, and on a terminal wraps it at spaces and keeps its indent. Text with a command in backticks stays whole, so that it can be pasted. */
+    public List<String> fit(String text) {
+        if (!live || text.indexOf('`') >= 0) {
+            return List.of(TerminalText.escape(text));
+        }
+        String body = text.stripLeading();
+        String indent = " ".repeat(text.length() - body.length());
+        List<String> lines = TextFit.wrap(
+                body, Math.max(1, size.get().panelColumns() - 2 * indent.length()), Integer.MAX_VALUE, unicode);
+        return IntStream.range(0, lines.size())
+                .mapToObj(i -> indent.repeat(i == 0 ? 1 : 2) + lines.get(i))
+                .toList();
     }
 
     /** Plain text into given writers. */

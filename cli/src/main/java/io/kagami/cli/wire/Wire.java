@@ -2,8 +2,11 @@ package io.kagami.cli.wire;
 
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
@@ -185,5 +188,25 @@ public final class Wire implements AutoCloseable {
                 PrivateApi.LIST_CLUSTER_MIRRORS, new ListClusterMirrorsRequest(), ListClusterMirrorsResponse.class);
         check(response.errorCode(), response.errorMessage(), "Cannot list the mirrors");
         return response.mirrors();
+    }
+
+    /** An empty list means all. An error of the whole call or of one mirror is thrown. */
+    public List<MirrorDescription> describeMirrors(List<String> names) {
+        return describeMirrors(new DescribeClusterMirrorsRequest(names));
+    }
+
+    public List<MirrorDescription> describeMirrors(DescribeClusterMirrorsRequest request) {
+        DescribeClusterMirrorsResponse response =
+                mirrors(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, request, DescribeClusterMirrorsResponse.class);
+        check(response.errorCode(), response.errorMessage(), "Cannot describe the mirrors");
+        for (MirrorDescription described : response.mirrors()) {
+            check(described.errorCode(), described.errorMessage(), "Cannot describe mirror " + described.mirror());
+        }
+        return response.mirrors();
+    }
+
+    /** Whether {@link #mirrors} has failed because the broker does not know the request. */
+    public static boolean isUnsupported(Refused failure) {
+        return failure.getCause() instanceof Refused inner && inner.getCause() instanceof UnsupportedApi;
     }
 }

@@ -10,7 +10,8 @@ public final class CliAccess {
 
     /** Returns the exit code. */
     public static int run(Writer out, Writer err, String... arguments) {
-        return Shell.commandLine(Screen.plain(new PrintWriter(out), new PrintWriter(err)), Clusters.overNetty())
+        return Shell.commandLine(
+                        Screen.plain(new PrintWriter(out), new PrintWriter(err)), Clusters.overNetty(), arguments)
                 .execute(arguments);
     }
 }

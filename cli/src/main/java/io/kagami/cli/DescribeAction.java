@@ -1,0 +1,108 @@
+package io.kagami.cli;
+
+import io.kagami.cli.view.MirrorSummary;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.Printable;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code kagami mirrors describe}: the state of one mirror, or of all. */
+@Command(
+        name = "describe",
+        customSynopsis = "kagami mirrors describe [NAME] [OPTIONS]",
+        description = {
+            "Show the state and lag of topics and partitions.",
+            "A terminal shows a summary and the topics, worst first. A pipe gets one row per partition."
+        },
+        footer = {
+            "  kagami mirrors describe prod --watch",
+            "  kagami mirrors describe prod --topics orders --by-partition",
+            "  kagami mirrors describe --failed"
+        })
+final class DescribeAction extends MirrorAction {
+    /** Rows of the terminal that are left for the remarks and the prompt. */
+    private static final int RESERVED_ROWS = 6;
+
+    @Parameters(index = "0", arity = "0..1", paramLabel = MIRROR_LABEL)
+    private String mirror;
+
+    @Mixin
+    private TopicOptions selection;
+
+    @Option(names = "--by-partition", description = "Show the offsets of every partition.")
+    private boolean byPartition;
+
+    @Option(names = "--failed", description = "Show only FAILED partitions, with retries and error.")
+    private boolean failed;
+
+    @Mixin
+    private WatchOption watch;
+
+    DescribeAction(Screen screen, Clusters clusters) {
+        super(screen, clusters);
+    }
+
+    @Override
+    int run() {
+        List<String> names = Stream.ofNullable(mirror).toList();
+        if (watch.isSet()) {
+            require(!byPartition, "--watch and --by-partition cannot be used together");
+            watch.prepare(this, names, selection, failed).run();
+            return Shell.DONE;
+        }
+        Predicate<String> shown = selection.filter();
+        try (Wire wire = connect()) {
+            List<MirrorDescription> mirrors = wire.describeMirrors(names);
+            if (json) {
+                printJson(MirrorRows.describeJson(mirrors, MirrorRows.rows(MirrorRows.only(mirrors, shown, failed))));
+            } else if (mirrors.isEmpty()) {
+                screen.err().println("No mirrors at " + wire.address() + ".");
+            } else {
+                printTopics(mirrors, shown);
+                mirrors.forEach(this::printRemarks);
+            }
+        }
+        return Shell.DONE;
+    }
+
+    private void printTopics(List<MirrorDescription> mirrors, Predicate<String> shown) {
+        List<MirrorDescription> selected = MirrorRows.only(mirrors, shown, failed);
+        List<MirrorRows.Row> rows = MirrorRows.rows(selected);
+        if (rows.isEmpty()) {
+            screen.err().println(failed ? noneFailed(MirrorRows.only(mirrors, shown, false)) : noTopics());
+        } else if (failed) {
+            print(MirrorRows.failed(rows).lines());
+        } else if (byPartition || !screen.live()) {
+            print(MirrorRows.describe(rows).lines());
+        } else {
+            int rowsEach = (screen.size().get().rows() - RESERVED_ROWS) / selected.size();
+            selected.forEach(each -> print(new MirrorSummary(each).lines(screen, rowsEach)));
+        }
+    }
+
+    private void printRemarks(MirrorDescription described) {
+        for (String remark : MirrorRows.remarks(described)) {
+            screen.err().println("Mirror " + described.mirror() + ": " + Printable.text(remark));
+        }
+    }
+
+    private String noTopics() {
+        return selection.topics().isEmpty()
+                ? "No topics are mirrored yet. Add some with 'kagami mirrors start'."
+                : "No topic matches.";
+    }
+
+    /** A partition whose leader does not respond may have failed too. */
+    private static String noneFailed(List<MirrorDescription> mirrors) {
+        boolean allKnown = MirrorRows.rows(mirrors).stream()
+                .noneMatch(row -> row.partition().state().equals("UNKNOWN"));
+        return allKnown ? "No failed partitions." : "No partition is known to have failed, but some are UNKNOWN.";
+    }
+}

@@ -1,0 +1,22 @@
+package io.kagami.cli;
+
+/** What the CLI prints if a signal ends it while the broker continues a command. */
+final class ExitHint {
+    private static final Runnable NONE = () -> {};
+    private static volatile Runnable current = NONE;
+
+    private ExitHint() {}
+
+    /** Called once, by the main method. */
+    static void install() {
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> current.run(), "exit-hint"));
+    }
+
+    static void set(Runnable print) {
+        current = print;
+    }
+
+    static void clear() {
+        current = NONE;
+    }
+}

@@ -1,0 +1,37 @@
+package io.kagami.cli;
+
+import io.kagami.cli.view.Json;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorOperation;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code kagami mirrors operations}: the operations that the mirror remembers. */
+@Command(
+        name = "operations",
+        customSynopsis = "kagami mirrors operations NAME [OPTIONS]",
+        description = {"List running and recent starts, failovers, drains and restores."},
+        footer = {"  kagami mirrors operations prod"})
+final class OperationsAction extends MirrorAction {
+    @Parameters(index = "0", paramLabel = MIRROR_LABEL)
+    private String mirror;
+
+    OperationsAction(Screen screen, Clusters clusters) {
+        super(screen, clusters);
+    }
+
+    @Override
+    int run() {
+        try (Wire wire = connect()) {
+            List<MirrorOperation> all = OperationWait.describe(wire, mirror, null);
+            print(
+                    json
+                            ? List.of(Json.write(
+                                    all.stream().map(OperationView::json).toList()))
+                            : OperationView.table(all));
+            return Shell.DONE;
+        }
+    }
+}

@@ -1,0 +1,18 @@
+package io.kagami.cli;
+
+import io.kagami.cli.view.Screen;
+import io.kagami.protocol.PrivateApi;
+import picocli.CommandLine.Command;
+
+/** {@code kagami mirrors pause}: stops fetching without a failover. */
+@Command(
+        name = "pause",
+        customSynopsis = "kagami mirrors pause NAME --topics TOPICS [OPTIONS]",
+        description = {"Pause mirroring. The topics stay read-only.", "A pause also cancels a drain of these topics."},
+        footer = {"  kagami mirrors pause prod --topics orders,payments"})
+final class PauseAction extends TopicsAction {
+
+    PauseAction(Screen screen, Clusters clusters) {
+        super(screen, clusters, PrivateApi.PAUSE_MIRROR_TOPICS, "Paused");
+    }
+}

@@ -1,0 +1,52 @@
+package io.kagami.cli;
+
+import io.kagami.cli.view.Screen;
+import io.kagami.protocol.PrivateApi;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code kagami mirrors start}: adds topics to a mirror. */
+@Command(
+        name = "start",
+        customSynopsis = "kagami mirrors start NAME --topics TOPICS [OPTIONS]",
+        description = {"Start mirroring topics.", "To undo a failover, use 'kagami mirrors restore'."},
+        footer = {
+            "  kagami mirrors start prod --topics all --watch",
+            "  kagami mirrors start prod --topics 'orders.*' --exclude orders-test"
+        })
+final class StartAction extends OperationAction {
+    @Mixin
+    private TruncationOptions truncation;
+
+    @Mixin
+    private WatchOption watch;
+
+    StartAction(Screen screen, Clusters clusters) {
+        super(screen, clusters, PrivateApi.START_MIRROR_TOPICS, "Started");
+    }
+
+    @Override
+    List<String> options() {
+        return truncation.options();
+    }
+
+    @Override
+    Optional<String> consequence() {
+        return options().stream()
+                .findAny()
+                .map(option -> "--" + option + " allows the mirror to truncate these topics on the destination.");
+    }
+
+    @Override
+    int run() {
+        require(!dryRun || !watch.isSet(), "--dry-run and --watch cannot be used together");
+        Runnable progress = watch.prepare(this, List.of(mirror), selection, false);
+        int code = super.run();
+        if (code == Shell.DONE) {
+            progress.run();
+        }
+        return code;
+    }
+}
