@@ -69,7 +69,7 @@ final class LedgerCommand implements Callable<Integer> {
         } else if (entries.isEmpty()) {
             screen.err()
                     .println("No entries: no truncation or offset gap was recorded. For the lag at "
-                            + "failover, run: kagami mirrors --receipt --mirror NAME");
+                            + "failover, run: kagami mirrors receipt NAME");
         } else {
             LedgerRows.entries(entries).lines().forEach(screen.out()::println);
         }

@@ -55,7 +55,10 @@ final class ListAction extends MirrorAction {
         } else {
             print((summaries.isEmpty() ? MirrorRows.list(mirrors) : MirrorSummary.table(summaries.values())).lines());
             for (MirrorListing listing : mirrors) {
-                MirrorRows.status(listing.sourceStatus(), listing.health())
+                MirrorSummary summary = summaries.get(listing.mirror());
+                (summary == null
+                                ? MirrorRows.status(listing.sourceStatus(), listing.health())
+                                : MirrorRows.status(summary.description()))
                         .map(status -> "Mirror " + listing.mirror() + ": " + Printable.text(status))
                         .ifPresent(screen.err()::println);
             }

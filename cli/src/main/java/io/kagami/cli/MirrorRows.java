@@ -1,6 +1,7 @@
 package io.kagami.cli;
 
 import io.kagami.cli.view.Json;
+import io.kagami.cli.view.MirrorSummary;
 import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Table;
@@ -261,7 +262,7 @@ final class MirrorRows {
     /** What an operator should know beside the table, a line each. */
     static List<String> remarks(MirrorDescription mirror) {
         List<String> remarks = new ArrayList<>();
-        status(mirror.sourceStatus(), mirror.health()).ifPresent(remarks::add);
+        status(mirror).ifPresent(remarks::add);
         oldEnds(mirror).ifPresent(remarks::add);
         remarks.addAll(leftOut(mirror));
         remarks.addAll(drains(mirror));
@@ -283,6 +284,13 @@ final class MirrorRows {
                     + CommandText.of("kagami ledger --mirror {mirror}", mirror.mirror()));
         }
         return remarks;
+    }
+
+    /** After a failover of all topics, the connection to the source is no concern. */
+    static Optional<String> status(MirrorDescription mirror) {
+        return mirror.health() != null && new MirrorSummary(mirror).hasFailedOver()
+                ? mirror.health().remarks().reduce((first, second) -> first + "; " + second)
+                : status(mirror.sourceStatus(), mirror.health());
     }
 
     /** Empty if all is well. A broker of an earlier release sends only the text, which is then always shown. */

@@ -20,9 +20,7 @@ import picocli.CommandLine.Option;
             "  kagami mirrors restore prod --topics orders"
         })
 final class RestoreAction extends OperationAction {
-    @Option(
-            names = "--force",
-            description = "Also restore topics that were drained, or that a group still consumes on the destination.")
+    @Option(names = "--force", description = "Also restore topics that a group still consumes on the destination.")
     private boolean force;
 
     RestoreAction(Screen screen, Clusters clusters) {

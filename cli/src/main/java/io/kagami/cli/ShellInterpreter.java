@@ -36,6 +36,7 @@ final class ShellInterpreter {
             "--recover",
             "--delete",
             "--alter",
+            "--acknowledge",
             "--add",
             "--remove",
             "--yes");

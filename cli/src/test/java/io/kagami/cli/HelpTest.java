@@ -71,7 +71,6 @@ class HelpTest {
     @CsvSource({
         "kagami, Commands:, failover",
         "kagami salvage, Commands:, produce",
-        "kagami mirrors, Actions:, Failover",
         "kagami configs, Actions:, --alter",
         "kagami topics, Actions:, --describe",
         "kagami groups, Actions:, --describe"
@@ -82,10 +81,10 @@ class HelpTest {
 
     @ParameterizedTest
     @CsvSource({
-        "mirrors, checked against the source for divergence",
-        "mirrors, Wait for lag 0",
-        "mirrors, May delete data",
-        "mirrors, if no common offset is found",
+        "mirrors failover, checked against the source for divergence",
+        "mirrors drain, Wait for lag 0",
+        "mirrors recover, May delete data",
+        "mirrors start, if no common offset is found",
         "mirrors, Retry FAILED partitions",
         "mirrors, failover report",
         "configs, without a restart",
@@ -110,5 +109,17 @@ class HelpTest {
                 .filteredOn(line -> line.startsWith("kagami "))
                 .isNotEmpty()
                 .allSatisfy(HelpTest::assertAccepted);
+    }
+
+    static Stream<CommandSpec> mirrorCommands() {
+        return withSubcommands(root().getSubcommands().get("mirrors"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("mirrorCommands")
+    void theHelpOfMirrorsFitsATerminalWithItsPrompt(CommandSpec command) {
+        String help = help(command.qualifiedName());
+        assertThat(help.lines()).hasSizeLessThan(24).allMatch(line -> line.length() <= 80);
+        assertThat(command.subcommands().keySet()).allMatch(name -> help.contains("  " + name + " "));
     }
 }

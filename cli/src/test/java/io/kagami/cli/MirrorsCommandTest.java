@@ -359,7 +359,7 @@ class MirrorsCommandTest {
                 new ListClusterMirrorsResponse(
                         (short) 0, null, List.of(new MirrorListing("m", 1, "x", "k1:9092", null))));
         assertThat(shell.run("ledger")).isZero();
-        assertThat(shell.err()).contains("No entries", "--receipt").doesNotContain("Nothing was lost");
+        assertThat(shell.err()).contains("No entries", "mirrors receipt").doesNotContain("Nothing was lost");
         assertThat(shell.run("ledger", "--mirror", "m")).isZero();
         assertThat(shell.run("ledger", "--mirror", "typo")).isEqualTo(1);
         assertThat(shell.err()).contains("There is no mirror typo");

@@ -69,6 +69,14 @@ public final class MirrorSummary {
         return topics.stream().filter(topic -> !topic.state().equals(STOPPED));
     }
 
+    public MirrorDescription description() {
+        return mirror;
+    }
+
+    public boolean hasFailedOver() {
+        return !topics.isEmpty() && active().findAny().isEmpty();
+    }
+
     private String state() {
         String worst = topics.isEmpty() ? "EMPTY" : topics.get(0).state();
         if (worst.equals(MIRRORING)
@@ -76,7 +84,7 @@ public final class MirrorSummary {
                 && !mirror.health().isConnected()) {
             return "DISCONNECTED";
         }
-        return worst.equals(STOPPED) ? "FAILED_OVER" : worst;
+        return hasFailedOver() ? "FAILED_OVER" : worst;
     }
 
     private Map<String, Long> topicsByState() {
