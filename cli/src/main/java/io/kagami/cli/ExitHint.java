@@ -2,8 +2,8 @@ package io.kagami.cli;
 
 /** What the CLI prints if a signal ends it while the broker continues a command. */
 final class ExitHint {
-    private static final Runnable NONE = () -> {};
-    private static volatile Runnable current = NONE;
+
+    private static volatile Runnable current = () -> {};
 
     private ExitHint() {}
 
@@ -17,6 +17,6 @@ final class ExitHint {
     }
 
     static void clear() {
-        current = NONE;
+        current = () -> {};
     }
 }
