@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Checks the Markdown pages against each other and against the sources. */
@@ -80,19 +81,19 @@ class ManualTest {
     }
 
     @Test
-    void everyMessageInTheTroubleshootingTablesOccursInTheMainSources() {
+    void everyMessageInTheTroubleshootingTablesAndTheRunbookOccursInTheMainSources() {
         String code = Checkout.files(".java").stream()
                 .filter(file -> Checkout.name(file).contains("/src/main/java/"))
                 .map(file -> COMMENT_LINE.matcher(Checkout.read(file)).replaceAll(""))
                 .map(source -> CONCATENATION.matcher(source).replaceAll(""))
                 .collect(Collectors.joining("\n"));
-        List<String> fragments =
-                matches(FIRST_CELL, prose(Checkout.root().resolve("docs/operate/troubleshoot.md"))).stream()
-                        .flatMap(cell -> matches(CODE_SPAN, cell).stream())
-                        .toList();
+        List<String> fragments = Stream.of("docs/operate/troubleshoot.md", "docs/mirror/failover-runbook.md")
+                .flatMap(page -> matches(FIRST_CELL, prose(Checkout.root().resolve(page))).stream())
+                .flatMap(cell -> matches(CODE_SPAN, cell).stream())
+                .toList();
         assertThat(fragments).hasSizeGreaterThan(10);
         assertThat(fragments.stream().filter(fragment -> !code.contains(fragment)))
-                .as("messages in docs/operate/troubleshoot.md that no main source contains")
+                .as("messages that no main source contains")
                 .isEmpty();
     }
 

@@ -10,6 +10,7 @@ import io.kagami.it.support.Cli;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
+import io.kagami.it.support.Guide;
 import io.kagami.it.support.KafkaTools;
 import io.kagami.it.support.KagamiCluster;
 import io.kagami.it.support.Operator;
@@ -44,7 +45,7 @@ import org.junit.jupiter.api.Test;
 /** Follows the guide to a lost majority on three secured nodes. The application has a SCRAM credential and only the ACLs that the mirror syncs. */
 @FullTier
 class LostMajorityIT {
-    private static final String GUIDE = "docs/operate/repair.md";
+    private static final String GUIDE = "docs/mirror/failover-runbook.md";
     private static final String RECOVER = "kagami storage recover --config kagami.properties";
     private static final String ORDERS = "orders";
     private static final String INVOICES = "invoices";
@@ -76,7 +77,7 @@ class LostMajorityIT {
         killTheRecoveryAtEachFsync();
         step(RECOVER + " --yes").ok();
         nodes.node(1).start();
-        step("kagami mirrors --stop --mirror prod --topics all").ok();
+        step("kagami mirrors failover prod --topics all").ok();
 
         assertRecoveredStateIsUsable();
         assertAnOldNodeExitsWithItsData();
@@ -107,14 +108,14 @@ class LostMajorityIT {
                 .with("topics.include", ".*")
                 .with("groups.sync.interval.ms", "1000")
                 .write(prod.dir());
-        asAdmin("mirrors --create --mirror prod --mirror-config " + mirror).ok();
+        asAdmin("mirrors create prod --mirror-config " + mirror).ok();
         Eventually.mirrored(SOON, prod.plaintext(), nodes.bootstrap(), List.of(ORDERS, INVOICES));
         Eventually.succeeds(SOON, () -> assertThat(Fill.get(
                         nodes.admin().listConsumerGroupOffsets("billing").partitionsToOffsetAndMetadata()))
                 .hasSize(PARTITIONS));
         Eventually.succeeds(
                 SOON, () -> assertThat(asAdmin("acls --list").ok().out()).contains("billing", ORDERS));
-        asAdmin("mirrors --stop --mirror prod --topics invoices").ok();
+        asAdmin("mirrors failover prod --topics invoices").ok();
         Eventually.succeeds(SOON, () -> assertThat(receipts(INVOICES)).hasSize(1));
         nodes.awaitInSync();
         nodes.assertReplicasIdentical();
@@ -176,7 +177,7 @@ class LostMajorityIT {
         assertThatThrownBy(() -> produce(app(), INVOICES)).isInstanceOf(TopicAuthorizationException.class);
         assertThat(receipts(INVOICES)).hasSize(1);
         assertThat(receipts(ORDERS)).hasSize(1);
-        assertThat(step("kagami ledger").ok().out()).contains("QUORUM_RECOVERED");
+        assertThat(step("kagami ledger --mirror prod").ok().out()).contains("QUORUM_RECOVERED");
         assertThat(nodes.node(1).http("/metrics").body()).contains("kind=\"QUORUM_RECOVERED\"");
     }
 
@@ -244,8 +245,7 @@ class LostMajorityIT {
 
     /** Runs a line of the guide on node 1. */
     private Cli.Result step(String line) throws IOException {
-        assertThat(Checkout.read(Checkout.root().resolve(GUIDE)).lines().map(String::strip))
-                .contains(line);
+        assertThat(new Guide(GUIDE).commands()).contains(line);
         String command = line.substring("kagami ".length());
         return line.startsWith(RECOVER)
                 ? Cli.kagami(command.replace(

@@ -53,7 +53,7 @@ class ReadmeIT {
                 }
                 assertThat(command).startsWith(SHELL);
                 run(command, source.bootstrap(), kagami.bootstrap());
-                if (command.contains("--start")) {
+                if (command.contains("mirrors start")) {
                     Eventually.mirrored(
                             Duration.ofSeconds(60), source.bootstrap(), kagami.bootstrap(), List.of("orders"));
                 }

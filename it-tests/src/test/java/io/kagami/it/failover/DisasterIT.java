@@ -9,6 +9,7 @@ import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.ForkedSource;
 import io.kagami.it.support.FullTier;
+import io.kagami.it.support.Guide;
 import io.kagami.it.support.KagamiProcess;
 import io.kagami.it.support.RawComparer;
 import io.kagami.it.support.Reading;
@@ -123,8 +124,8 @@ class DisasterIT {
                 acked = load.acked();
             }
 
-            Cli.Result stopped = step("kagami mirrors --stop --mirror prod --topics orders", dr)
-                    .ok();
+            Cli.Result stopped =
+                    step("kagami mirrors failover prod --topics all", dr).ok();
             assertThat(stopped.out()).contains("Stopped 1 topic");
             Map<?, ?> receipt = receipt(dr);
             Map<Integer, Long> mirrored = new TreeMap<>();
@@ -143,9 +144,7 @@ class DisasterIT {
     /** A line of the disaster recovery guide, run as it is there but for the names in pairs that follow. */
     private static Cli.Result step(String line, KagamiProcess at, String... real) {
         assertThat(Stream.of("docs/mirror/failover-runbook.md", "docs/mirror/failback.md")
-                        .flatMap(page ->
-                                Checkout.read(Checkout.root().resolve(page)).lines())
-                        .map(String::strip))
+                        .flatMap(page -> new Guide(page).commands().stream()))
                 .as("the disaster recovery guide")
                 .contains(line);
         List<String> words = new ArrayList<>(List.of(line.split(" ")).subList(1, line.split(" ").length));
@@ -210,8 +209,7 @@ class DisasterIT {
     }
 
     private static Map<?, ?> receipt(KagamiProcess dr) {
-        assertThat(step("kagami mirrors --receipt --mirror prod", dr).ok().out())
-                .contains(TOPIC);
+        assertThat(step("kagami mirrors receipt prod", dr).ok().out()).contains(TOPIC);
         Object all = JsonText.read(
                 dr.mirrors("--receipt", "--mirror", "prod", "--json").ok().out());
         List<?> receipts = all instanceof List<?> list ? list : (List<?>) ((Map<?, ?>) all).get("receipts");
@@ -298,13 +296,12 @@ class DisasterIT {
     private static void backToAFreshCluster(KagamiProcess dr) {
         try (KagamiProcess fresh =
                 KagamiProcess.start("disaster-fresh", Map.of("mirror.metadata.refresh.interval.ms", "500"))) {
-            step("kagami mirrors --create --mirror dr --source dr:9092", fresh, "dr:9092", dr.bootstrap())
+            step("kagami mirrors create dr --source dr:9092", fresh, "dr:9092", dr.bootstrap())
                     .ok();
-            step("kagami mirrors --start --mirror dr --topics orders", fresh).ok();
+            step("kagami mirrors start dr --topics orders", fresh).ok();
             Eventually.mirrored(PATIENCE, dr.bootstrap(), fresh.bootstrap(), List.of(TOPIC));
             RawComparer.assertIdentical(dr.bootstrap(), fresh.bootstrap(), TOPIC);
-            step("kagami mirrors --stop --mirror dr --topics orders --drain", fresh)
-                    .ok();
+            step("kagami mirrors drain dr --topics orders", fresh).ok();
             assertThat(fresh.states("dr")).hasSize(PARTITIONS).values().containsOnly("STOPPED");
         }
     }
@@ -328,14 +325,14 @@ class DisasterIT {
             Map<Integer, List<ConsumerRecord<byte[], byte[]>>> lost = new TreeMap<>();
             mirrored.forEach((partition, end) ->
                     lost.put(partition, read(old.bootstrap(), partition, end, before.get(TOPIC + "-" + partition))));
-            step("kagami mirrors --create --mirror back --source dr:9092", old, "dr:9092", dr.bootstrap())
+            step("kagami mirrors create back --source dr:9092", old, "dr:9092", dr.bootstrap())
                     .ok();
-            Cli.Result refused = step("kagami mirrors --start --mirror back --topics orders", old);
+            Cli.Result refused = step("kagami mirrors start back --topics orders", old);
             if (lost.values().stream().anyMatch(list -> !list.isEmpty())) {
                 assertThat(refused.exitCode()).isEqualTo(1);
                 assertThat(refused.err()).contains("destination records would be truncated", ", written from 2");
                 assertThat(Eventually.ends(old.bootstrap(), List.of(TOPIC))).isEqualTo(before);
-                step("kagami mirrors --start --mirror back --topics orders --truncate-local", old)
+                step("kagami mirrors start back --topics orders --truncate-local", old)
                         .ok();
             }
             Eventually.mirrored(PATIENCE, dr.bootstrap(), old.bootstrap(), List.of(TOPIC));

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.it.support.Announce;
-import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Cli;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
+import io.kagami.it.support.Guide;
 import io.kagami.it.support.KagamiCluster;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.RawComparer;
@@ -181,7 +181,7 @@ class SecuredClusterGuidesIT {
         produce(appOnProd, INVOICES, BACKLOG_RECORDS, BACKLOG_RECORD_BYTES);
         consumeAll(appOnProd, INVOICES);
         long began = System.nanoTime();
-        step(MIGRATION, "kagami mirrors --start --mirror prod --topics orders", dr, ORDERS, INVOICES)
+        step(MIGRATION, "kagami mirrors start prod --topics orders", dr, ORDERS, INVOICES)
                 .ok();
         Eventually.mirrored(SOON.multipliedBy(2), prod.plaintext(), dr.nodes().bootstrap(), List.of(INVOICES));
         double bytesPerSecond = 1e9 * BACKLOG_RECORDS * BACKLOG_RECORD_BYTES / (System.nanoTime() - began);
@@ -190,7 +190,7 @@ class SecuredClusterGuidesIT {
                 .extracting(partition -> partition.leader().id())
                 .containsExactlyInAnyOrder(1, 2, 3);
         assertThat(bytesPerSecond).as("the rate of all three leaders").isLessThan(1.3 * THROTTLE_BYTES_PER_SECOND);
-        assertThat(step(MIGRATION, "kagami mirrors --describe --mirror prod", dr)
+        assertThat(step(MIGRATION, "kagami mirrors describe prod", dr)
                         .ok()
                         .out()
                         .lines()
@@ -198,7 +198,7 @@ class SecuredClusterGuidesIT {
                 .hasSize(PARTITIONS);
 
         produce(appOnProd, INVOICES, RECORDS, 10);
-        String stop = "kagami mirrors --stop --mirror prod --topics orders --drain";
+        String stop = "kagami mirrors drain prod --topics orders";
         step(MIGRATION, stop + " --dry-run", dr, ORDERS, INVOICES).ok();
         assertThat(step(MIGRATION, stop + " --timeout 5m", dr, ORDERS, INVOICES)
                         .ok()
@@ -212,12 +212,10 @@ class SecuredClusterGuidesIT {
     /** Records and group offsets flow from prod through dr to primary. */
     private void chain(SecuredCluster dr, SecuredCluster primary) throws IOException {
         produce(appOnProd, ORDERS, RECORDS, 10);
-        step(MIGRATION, "kagami mirrors --start --mirror prod --topics orders", dr)
-                .ok();
+        step(MIGRATION, "kagami mirrors start prod --topics orders", dr).ok();
         create(primary, "dr", dr.client("admin").with("groups.sync.interval.ms", "1000"))
                 .ok();
-        step(FAILBACK, "kagami mirrors --start --mirror dr --topics orders", primary)
-                .ok();
+        step(FAILBACK, "kagami mirrors start dr --topics orders", primary).ok();
         consumeAll(appOnProd, ORDERS);
         produce(appOnProd, ORDERS, RECORDS, 10);
         assertMirrored(prod.plaintext(), primary);
@@ -232,14 +230,11 @@ class SecuredClusterGuidesIT {
     private void failOver(SecuredCluster dr) throws IOException {
         prod.process().kill(1);
         dr.nodes().node(3).kill9();
-        assertThat(step(DISASTER, "kagami mirrors --stop --mirror prod --topics orders", dr)
+        assertThat(step(DISASTER, "kagami mirrors failover prod --topics all", dr, "all", ORDERS)
                         .ok()
                         .out())
                 .contains("Stopped 1 topic");
-        assertThat(step(DISASTER, "kagami mirrors --receipt --mirror prod", dr)
-                        .ok()
-                        .out())
-                .contains(ORDERS, INVOICES);
+        assertThat(step(DISASTER, "kagami mirrors receipt prod", dr).ok().out()).contains(ORDERS, INVOICES);
         produce(dr.client("app"), ORDERS, RECORDS, 10);
         consumeAll(dr.client("app"), ORDERS);
         dr.nodes().start();
@@ -250,8 +245,7 @@ class SecuredClusterGuidesIT {
     private void failBack(SecuredCluster dr, SecuredCluster primary) throws IOException {
         produce(dr.client("app"), ORDERS, RECORDS, 10);
         assertMirrored(dr.nodes().bootstrap(), primary);
-        step(FAILBACK, "kagami mirrors --stop --mirror dr --topics orders --drain", primary)
-                .ok();
+        step(FAILBACK, "kagami mirrors drain dr --topics orders", primary).ok();
         produce(primary.client("app"), ORDERS, RECORDS, 10);
         consumeAll(primary.client("app"), ORDERS);
         Announce.say("failed back");
@@ -261,14 +255,14 @@ class SecuredClusterGuidesIT {
     private void makeStandbyAgain(SecuredCluster dr, SecuredCluster primary) throws IOException {
         send(dr.client("app"), ORDERS, List.of("stray-0", "stray-1", "stray-2"), 10);
         create(dr, "back", primary.client("admin")).ok();
-        String start = "kagami mirrors --start --mirror back --topics orders";
+        String start = "kagami mirrors start back --topics orders";
         Cli.Result refused = step(FAILBACK, start, dr);
         assertThat(refused.exitCode()).as("%s", refused).isEqualTo(1);
         assertThat(refused.err()).contains("destination records would be truncated");
         step(FAILBACK, start + " --truncate-local", dr).ok();
         assertMirrored(primary.nodes().bootstrap(), dr);
         assertThat(step(FAILBACK, "kagami ledger --mirror back", dr).ok().out()).contains("FAILBACK_CUT");
-        step(MIGRATION, "kagami mirrors --delete --mirror prod", dr).ok();
+        step(MIGRATION, "kagami mirrors delete prod", dr).ok();
         try (Operator operator = new Operator(dr.client("admin", 2))) {
             assertThat(operator.receipts(INVOICES)).hasSize(1);
         }
@@ -282,16 +276,14 @@ class SecuredClusterGuidesIT {
     }
 
     private Cli.Result create(SecuredCluster at, String mirror, ClientProperties source) throws IOException {
-        String line = "kagami mirrors --create --mirror prod --mirror-config prod.properties";
+        String line = "kagami mirrors create prod --mirror-config prod.properties";
         String file = source.write(prod.dir()).toString();
-        return step(DISASTER, line, at, "prod", mirror, "prod.properties", file);
+        return step("docs/mirror/set-up.md", line, at, "prod", mirror, "prod.properties", file);
     }
 
     /** Runs a line of a guide through node 1 as an administrator. The replacements are pairs of a word and its substitute. */
     private Cli.Result step(String guide, String line, SecuredCluster at, String... replacements) throws IOException {
-        assertThat(Checkout.read(Checkout.root().resolve(guide)).lines().map(String::strip))
-                .as(guide)
-                .contains(line);
+        assertThat(new Guide(guide).commands()).as(guide).contains(line);
         List<String> words = new ArrayList<>(List.of(line.split(" ")));
         words.remove(0);
         for (int i = 0; i < replacements.length; i += 2) {

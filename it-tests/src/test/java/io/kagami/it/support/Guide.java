@@ -1,0 +1,45 @@
+package io.kagami.it.support;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * A page of the manual whose commands a test runs.
+ *
+ * @param page relative to the root of the checkout
+ */
+public record Guide(String page) {
+    /** The page's commands, without a trailing {@code --command-config}, because a test has its own client file. */
+    public List<String> commands() {
+        return codeIn(text(), "sh")
+                .map(line -> line.replaceFirst(" --command-config \\S+$", ""))
+                .toList();
+    }
+
+    /** The lines of a section's code blocks in one language. Fails if there are none. */
+    public List<String> code(String heading, String language) {
+        List<String> lines = Stream.of(text().split("(?m)^## "))
+                .filter(section -> section.startsWith(heading + "\n"))
+                .flatMap(section -> codeIn(section, language))
+                .toList();
+        assertThat(lines)
+                .as("%s blocks under \"%s\" in %s", language, heading, page)
+                .isNotEmpty();
+        return lines;
+    }
+
+    private String text() {
+        return Checkout.read(Checkout.root().resolve(page));
+    }
+
+    private static Stream<String> codeIn(String text, String language) {
+        return Pattern.compile("(?s)```" + language + "\n(.*?)```")
+                .matcher(text)
+                .results()
+                .flatMap(block -> block.group(1).strip().lines())
+                .map(String::strip);
+    }
+}
