@@ -1,5 +1,6 @@
 package io.kagami.broker.status;
 
+import io.kagami.protocol.status.FailoverLoss;
 import java.util.Locale;
 import java.util.function.LongFunction;
 
@@ -30,5 +31,30 @@ final class Figures {
             return lag.partitions() == 0 ? NOT_APPLICABLE : UNKNOWN;
         }
         return (lag.unknown() > 0 ? "≥ " : "") + unit.apply(lag.value());
+    }
+
+    static String counted(long number, String noun) {
+        return count(number) + " " + noun + (number == 1 ? "" : "s");
+    }
+
+    /** For an upper bound, which rounding must not lower. */
+    static String durationRoundedUp(long ms) {
+        long unit = ms <= 120_000 ? 1000 : ms <= 7_200_000 ? 60_000 : 3_600_000;
+        return duration(Math.max(1, (ms + unit - 1) / unit) * unit);
+    }
+
+    /** Without a current measurement, the time since the destination last had every record is an upper bound. */
+    static String timeBehind(Lag millis, FailoverLoss loss) {
+        return loss.exact() || loss.windowMs() < 0
+                ? lag(millis, Figures::duration)
+                : "≤ " + durationRoundedUp(loss.windowMs());
+    }
+
+    /** The lag; after a failover, the lag that it left behind. */
+    static String recordsBehind(Lag records, FailoverLoss loss) {
+        if (loss.stoppedAtMs() < 0 && (records.hasValue() || loss.records() == 0)) {
+            return lag(records, Figures::count);
+        }
+        return lag(new Lag(loss.records(), 1, loss.exact() ? 0 : 1), Figures::count);
     }
 }

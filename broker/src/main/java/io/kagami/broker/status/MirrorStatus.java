@@ -5,11 +5,14 @@ import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.MirrorHealth.TopicLoss;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
@@ -19,6 +22,9 @@ import java.util.stream.Collectors;
  * @param notes what else an operator should know
  * @param differences between source and destination; many are intended, so they do not affect the verdict
  * @param topics worst first; null if the mirror could not be described
+ * @param loss of the topics that have not failed over
+ * @param contactAgoMs since the source last reported an end offset, or -1
+ * @param failedOver whether every topic has, so that the source is no longer needed
  */
 record MirrorStatus(
         String name,
@@ -31,7 +37,11 @@ record MirrorStatus(
         Lag millis,
         List<TopicStatus> topics,
         List<Failure> failures,
-        List<MirrorSync> syncs) {
+        List<MirrorSync> syncs,
+        List<LossSummary> losses,
+        FailoverLoss loss,
+        long contactAgoMs,
+        boolean failedOver) {
 
     private static final Label UNKNOWN = new Label("Unknown", Severity.WARNING);
 
@@ -52,17 +62,24 @@ record MirrorStatus(
                 Lag.UNKNOWN,
                 null,
                 List.of(),
-                List.of());
+                List.of(),
+                List.of(),
+                FailoverLoss.UNKNOWN,
+                -1,
+                false);
     }
 
     /** @param outdated why the description is not current, or null if it is */
     static MirrorStatus of(MirrorDescription mirror, String outdated) {
         List<MirrorPartitionDescription> partitions = partitions(mirror);
+        Map<String, FailoverLoss> losses =
+                mirror.health().losses().stream().collect(Collectors.toMap(TopicLoss::topic, TopicLoss::loss));
         List<TopicStatus> topics = mirror.topics().stream()
-                .map(TopicStatus::of)
+                .map(topic -> TopicStatus.of(topic, losses.getOrDefault(topic.topic(), FailoverLoss.UNKNOWN)))
                 .sorted(TopicStatus.WORST_FIRST)
                 .toList();
-        List<String> notes = notes(mirror, outdated);
+        boolean failedOver = !topics.isEmpty() && topics.stream().allMatch(TopicStatus::hasFailedOver);
+        List<String> notes = notes(mirror, outdated, failedOver);
         Label source = source(mirror.health());
         Lag records = Lag.records(partitions);
         return new MirrorStatus(
@@ -76,7 +93,28 @@ record MirrorStatus(
                 Lag.millis(partitions),
                 topics,
                 failures(mirror),
-                mirror.syncs());
+                mirror.syncs().stream()
+                        .map(sync -> source.severity() == Severity.ERROR ? withoutSource(sync) : sync)
+                        .toList(),
+                LossSummary.of(mirror, topics),
+                topics.stream()
+                        .filter(topic -> !topic.hasFailedOver())
+                        .map(TopicStatus::loss)
+                        .reduce(FailoverLoss::plus)
+                        .orElse(FailoverLoss.UNKNOWN),
+                partitions.stream()
+                        .mapToLong(MirrorPartitionDescription::measuredAgoMs)
+                        .filter(ms -> ms >= 0)
+                        .min()
+                        .orElse(-1),
+                failedOver);
+    }
+
+    /** A sync reports the result of its last round until the next one fails. */
+    private static MirrorSync withoutSource(MirrorSync sync) {
+        return sync.state().equals("OK")
+                ? new MirrorSync(sync.name(), "OUTDATED", null, sync.lastSuccessAgoMs(), sync.notes(), sync.details())
+                : sync;
     }
 
     static List<MirrorPartitionDescription> partitions(MirrorDescription mirror) {
@@ -105,7 +143,7 @@ record MirrorStatus(
             return new Label("Failed partitions", worst);
         }
         if (worst == Severity.INACTIVE) {
-            return new Label("Stopped", worst);
+            return new Label("Failed over", notes.isEmpty() ? worst : Severity.WARNING);
         }
         if (source.severity() == Severity.ERROR) {
             return new Label("Source unavailable", Severity.ERROR);
@@ -119,19 +157,21 @@ record MirrorStatus(
         return new Label(records.value() == 0 ? "Caught up" : "Mirroring", Severity.OK);
     }
 
-    private static List<String> notes(MirrorDescription mirror, String outdated) {
+    private static List<String> notes(MirrorDescription mirror, String outdated, boolean failedOver) {
         List<String> notes = new ArrayList<>();
         if (outdated != null) {
             notes.add(outdated);
         }
         MirrorHealth health = mirror.health();
-        if (!health.isConnected() && !health.source().is(StatusCode.CONNECTING)) {
+        if (!failedOver && !health.isConnected() && !health.source().is(StatusCode.CONNECTING)) {
             notes.add(health.source().text());
         }
-        health.remarks().reduce((first, next) -> first + "; " + next).ifPresent(notes::add);
+        health.remarks().forEach(notes::add);
+        // Every sync fails without a source, which needs no further note.
+        boolean unreachable = health.source().is(StatusCode.SOURCE_UNREACHABLE);
         for (MirrorSync sync : mirror.syncs()) {
 
-            if (sync.errorMessage() != null) {
+            if (sync.errorMessage() != null && (!unreachable || sync.name().equals(MirrorSync.HUNG_DISKS))) {
                 notes.add("Sync of " + sync.name() + ": " + sync.errorMessage());
             }
             if (sync.name().equals("drain")) {

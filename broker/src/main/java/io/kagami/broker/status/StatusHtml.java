@@ -109,24 +109,19 @@ final class StatusHtml {
         html.add("<section><div class=\"title\"><h2>{}</h2>", mirror.name());
         badge(mirror.verdict());
         html.add("<p>from {}</p></div>\n", mirror.bootstrapServers());
+        for (LossSummary loss : mirror.losses()) {
+            html.add(
+                    "<div class=\"loss {}\"><strong>{}</strong><p>{}</p><code>{}</code></div>\n",
+                    loss.severity().cssClass(),
+                    loss.headline(),
+                    loss.detail(),
+                    loss.command());
+        }
         notes(Severity.WARNING, mirror.notes());
-        html.add("<div class=\"overview\"><dl>");
-        Label source = mirror.source();
-        html.add(
-                "<div><dt>Source</dt><dd class=\"{}\">{}</dd></div>",
-                source.severity().cssClass(),
-                source.text());
-        figure(
-                "Topics",
-                mirror.topics() == null
-                        ? Figures.UNKNOWN
-                        : Figures.count(mirror.topics().size()));
-        figure("Lag in records", Figures.lag(mirror.records(), Figures::count));
-        figure("Time behind", Figures.lag(mirror.millis(), Figures::duration));
-        html.add("</dl>");
-        chart(chart);
-        html.add("</div>\n");
-        syncs(mirror.syncs());
+        if (!mirror.failedOver()) {
+            overview(mirror, chart);
+            syncs(mirror.syncs());
+        }
         notes(Severity.INACTIVE, mirror.differences());
         if (!mirror.failures().isEmpty()) {
             failures(mirror);
@@ -135,6 +130,31 @@ final class StatusHtml {
             topics(mirror);
         }
         html.add("</section>\n");
+    }
+
+    private void overview(MirrorStatus mirror, LagChart chart) {
+        html.add("<div class=\"overview\"><dl>");
+        Label source = mirror.source();
+        html.add(
+                "<div><dt>Source</dt><dd class=\"{}\">{}</dd></div>",
+                source.severity().cssClass(),
+                source.text());
+        if (source.severity() == Severity.ERROR) {
+            figure(
+                    "Last contact",
+                    mirror.contactAgoMs() < 0 ? Figures.UNKNOWN : Figures.duration(mirror.contactAgoMs()) + " ago");
+        } else {
+            figure(
+                    "Topics",
+                    mirror.topics() == null
+                            ? Figures.UNKNOWN
+                            : Figures.count(mirror.topics().size()));
+        }
+        figure("Lag in records", Figures.lag(mirror.records(), Figures::count));
+        figure("Time behind", Figures.timeBehind(mirror.millis(), mirror.loss()));
+        html.add("</dl>");
+        chart(chart);
+        html.add("</div>\n");
     }
 
     private void figure(String name, String value) {
@@ -189,7 +209,7 @@ final class StatusHtml {
         for (Failure failure : failures.subList(0, Math.min(failures.size(), FAILURES_MAX))) {
             Remedy remedy = failure.error().remedy().orElse(Remedy.RECOVER);
             html.add(
-                    "<tr data-topic=\"{}\"><td>{}-{}</td><td>{}</td><td>{}</td><td>{}<br><code>{}</code></td></tr>\n",
+                    "<tr data-topic=\"{}\"><td>{}-{}</td><td>{}</td><td>{}</td><td>{} <code>{}</code></td></tr>\n",
                     failure.topic(),
                     failure.topic(),
                     failure.partition(),
@@ -217,8 +237,8 @@ final class StatusHtml {
             html.add(
                     "</td><td>{}</td><td>{}</td><td>{}</td></tr>\n",
                     topic.partitions() == 0 ? Figures.UNKNOWN : Figures.count(topic.partitions()),
-                    Figures.lag(topic.records(), Figures::count),
-                    Figures.lag(topic.millis(), Figures::duration));
+                    Figures.recordsBehind(topic.records(), topic.loss()),
+                    Figures.timeBehind(topic.millis(), topic.loss()));
         }
         endTable(topics.size() - TOPICS_MAX, CommandText.of("kagami mirrors describe {mirror}", mirror.name()));
     }

@@ -2,6 +2,7 @@ package io.kagami.broker.status;
 
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.FailoverLoss;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -13,21 +14,23 @@ import java.util.stream.Collectors;
  *
  * @param state the state of all partitions, or the number of partitions in each state
  */
-record TopicStatus(String name, int partitions, String state, Severity severity, Lag records, Lag millis) {
+record TopicStatus(
+        String name, int partitions, String state, Severity severity, Lag records, Lag millis, FailoverLoss loss) {
     static final String FAILED = "FAILED";
     static final String STOPPED = "STOPPED";
     private static final String MIRRORING = "MIRRORING";
 
     static final Comparator<TopicStatus> WORST_FIRST = Comparator.comparing(TopicStatus::severity)
             .thenComparingLong(topic -> -topic.records().value())
+            .thenComparingLong(topic -> -topic.loss().records())
             .thenComparing(TopicStatus::name);
 
-    static TopicStatus of(MirrorTopicDescription topic) {
+    static TopicStatus of(MirrorTopicDescription topic, FailoverLoss loss) {
         List<MirrorPartitionDescription> partitions = topic.partitions();
         Map<String, Integer> states = new TreeMap<>();
         partitions.forEach(partition -> states.merge(partition.state(), 1, Integer::sum));
         if (states.isEmpty()) {
-            return new TopicStatus(topic.topic(), 0, "UNKNOWN", Severity.WARNING, Lag.UNKNOWN, Lag.UNKNOWN);
+            return new TopicStatus(topic.topic(), 0, "UNKNOWN", Severity.WARNING, Lag.UNKNOWN, Lag.UNKNOWN, loss);
         }
         String state = states.entrySet().stream()
                 .map(each -> states.size() == 1 ? each.getKey() : each.getValue() + " " + each.getKey())
@@ -41,6 +44,11 @@ record TopicStatus(String name, int partitions, String state, Severity severity,
         } else {
             severity = state.equals(MIRRORING) && records.unknown() == 0 ? Severity.OK : Severity.WARNING;
         }
-        return new TopicStatus(topic.topic(), partitions.size(), state, severity, records, Lag.millis(partitions));
+        return new TopicStatus(
+                topic.topic(), partitions.size(), state, severity, records, Lag.millis(partitions), loss);
+    }
+
+    boolean hasFailedOver() {
+        return loss.stoppedAtMs() >= 0 || state.equals(STOPPED);
     }
 }

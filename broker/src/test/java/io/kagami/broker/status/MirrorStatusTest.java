@@ -31,7 +31,7 @@ class MirrorStatusTest {
                 "CONNECTED STALL_SOURCE_UNREACHABLE | MIRRORING:-1 | Source unavailable | unknown | unknown",
                 "CONNECTING | MIRRORING:-1 | Needs attention | unknown | unknown",
                 "SOURCE_UNREACHABLE | MIRRORING:-1 | Source unavailable | unknown | unknown",
-                "SOURCE_UNREACHABLE | STOPPED:-1 | Stopped | – | –"
+                "SOURCE_UNREACHABLE | STOPPED:-1 | Failed over | – | –"
             })
     void verdictAndLag(String source, String partitions, String verdict, String records, String behind) {
         List<Notice> codes = Stream.of(source.split(" "))

@@ -6,11 +6,13 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.LeftOut;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.core.StartOffsets;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.FailoverLosses;
 import io.kagami.mirror.status.FetchStatus;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
@@ -20,7 +22,9 @@ import io.kagami.protocol.MirrorMessages.MirrorLoss;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.MirrorHealth.TopicLoss;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -42,10 +46,12 @@ final class Descriptions {
 
     private final MirrorContext mirror;
     private final SourceCluster source;
+    private final Receipts receipts;
 
-    Descriptions(MirrorContext mirror, SourceCluster source) {
+    Descriptions(MirrorContext mirror, SourceCluster source, Receipts receipts) {
         this.mirror = mirror;
         this.source = source;
+        this.receipts = receipts;
     }
 
     /** @param notes about the mirror as a whole */
@@ -55,7 +61,12 @@ final class Descriptions {
             List<Notice> notes,
             List<Notice> held,
             List<MirrorSync> syncs) {
-        MirrorHealth health = new MirrorHealth(source.state(), notes(statuses, notes), held);
+        List<TopicLoss> losses = withPartitions
+                ? mirror.cluster().topicsOf(mirror.name()).stream()
+                        .map(topic -> new TopicLoss(topic.name(), loss(topic, statuses.of(topic.name()))))
+                        .toList()
+                : List.of();
+        MirrorHealth health = new MirrorHealth(source.state(), notes(statuses, notes), held, losses);
         List<MirrorTopicDescription> topics = mirror.cluster().topicsOf(mirror.name()).stream()
                 .sorted(Comparator.comparing(LocalTopic::name))
                 .map(topic -> topic(topic, statuses.of(topic.name()), withPartitions))
@@ -125,6 +136,11 @@ final class Descriptions {
                 withPartitions
                         ? parts.stream().map(part -> partition(part, starts)).toList()
                         : List.of());
+    }
+
+    private FailoverLoss loss(LocalTopic topic, List<PartitionStatus> parts) {
+        Receipt receipt = receipts.of(topic);
+        return receipt == null ? FailoverLosses.of(parts, mirror.executor().nowMs()) : FailoverLosses.of(receipt);
     }
 
     private MirrorPartitionDescription partition(PartitionStatus part, StartOffsets starts) {

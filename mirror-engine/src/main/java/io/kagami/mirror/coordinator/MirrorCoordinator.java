@@ -69,7 +69,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs);
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
         this.operations = new Operations(mirror, term, this::command);
-        this.descriptions = new Descriptions(mirror, source);
+        this.descriptions = new Descriptions(mirror, source, receipts);
     }
 
     public void begin() {

@@ -18,6 +18,7 @@ import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation.State;
+import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.time.Instant;
@@ -137,7 +138,7 @@ final class StopCommands {
                 .collect(Collectors.joining(", "));
         if (!result.drained().isEmpty() && !losses.isEmpty()) {
             stop.warn("a drain does not undo earlier losses; across all topics of this mirror, the ledger has entries ("
-                    + losses + "); see kagami ledger --mirror " + mirror.name());
+                    + losses + "); see " + CommandText.of("kagami ledger --mirror {mirror}", mirror.name()));
         }
         receipts.onDrained(result.confirmed());
         record(stop, result.drained());

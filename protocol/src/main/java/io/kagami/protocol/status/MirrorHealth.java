@@ -1,5 +1,6 @@
 package io.kagami.protocol.status;
 
+import io.kagami.protocol.Layout.Tag;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -10,8 +11,16 @@ import java.util.stream.Stream;
  * @param source the state of the connection to the source
  * @param notes stalls, and whatever else limits mirroring
  * @param held the config differences, while any change is held
+ * @param losses empty unless the partitions were requested
  */
-public record MirrorHealth(Notice source, List<Notice> notes, List<Notice> held) {
+public record MirrorHealth(Notice source, List<Notice> notes, List<Notice> held, @Tag(0) List<TopicLoss> losses) {
+    /** What a failover of one topic has lost, or would lose. */
+    public record TopicLoss(String topic, FailoverLoss loss) {}
+
+    public MirrorHealth(Notice source, List<Notice> notes, List<Notice> held) {
+        this(source, notes, held, List.of());
+    }
+
     public boolean isConnected() {
         return source.is(StatusCode.CONNECTED);
     }

@@ -189,6 +189,25 @@ class MirrorLoopTest {
     }
 
     @Test
+    void whatAReverseMirrorWritesToADrainedSourceIsNotReported() {
+        chain(2, sites -> {
+            Site old = sites.get(0);
+            Site current = sites.get(1);
+            ok(current.command(PrivateApi.STOP_MIRROR_TOPICS, Permit.DRAIN));
+            old.startAndAwait();
+            old.world.sleep(20_000);
+            assertThat(old.partition().destinationOffset())
+                    .as("the stop's marker")
+                    .isPositive();
+            assertThat(current.node.mirrorGauge("source.records.after.drain")).isZero();
+
+            old.stop();
+            old.world.sleep(20_000);
+            assertThat(current.node.mirrorGauge("source.records.after.drain")).isZero();
+        });
+    }
+
+    @Test
     void aReverseMirrorStartsOnlyAfterTheForwardOneHasStopped() {
         chain(2, sites -> {
             assertThat(startRefusal(sites.get(0).start())).contains("the reverse mirror is not stopped", "A -> B -> A");

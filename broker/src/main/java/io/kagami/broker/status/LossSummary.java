@@ -1,0 +1,103 @@
+package io.kagami.broker.status;
+
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.StatusCode;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * The first lines of a mirror on the page: what a failover would lose, or has lost.
+ *
+ * @param command shows the details
+ */
+record LossSummary(String headline, String detail, Severity severity, String command) {
+    /** One summary for the mirrored topics and one for those that have failed over, if there are any. */
+    static List<LossSummary> of(MirrorDescription mirror, List<TopicStatus> topics) {
+        Map<Boolean, List<TopicStatus>> stopped =
+                topics.stream().collect(Collectors.partitioningBy(TopicStatus::hasFailedOver));
+        List<LossSummary> summaries = new ArrayList<>();
+        if (!stopped.get(false).isEmpty()) {
+            summaries.add(beforeFailover(mirror, stopped.get(false)));
+        }
+        if (!stopped.get(true).isEmpty()) {
+            summaries.add(afterFailover(mirror, stopped.get(true)));
+        }
+        return summaries;
+    }
+
+    private static FailoverLoss total(List<TopicStatus> topics) {
+        return topics.stream().map(TopicStatus::loss).reduce(FailoverLoss::plus).orElseThrow();
+    }
+
+    private static LossSummary beforeFailover(MirrorDescription mirror, List<TopicStatus> topics) {
+        FailoverLoss loss = total(topics);
+        String offsets = mirror.syncs().stream()
+                .filter(sync -> sync.name().equals("groups") && !sync.state().equals("NOT_APPLICABLE"))
+                .map(sync -> sync.lastSuccessAgoMs() < 0
+                        ? " The age of the group offsets is unknown."
+                        : " Group offsets are " + Figures.duration(sync.lastSuccessAgoMs()) + " old.")
+                .collect(Collectors.joining());
+        return new LossSummary(
+                "A failover now would lose " + amount(loss),
+                "This covers " + Figures.counted(topics.size(), "mirrored topic") + "." + evidence(loss, "ago")
+                        + offsets,
+                loss.exact() ? (loss.records() == 0 ? Severity.OK : Severity.INACTIVE) : Severity.WARNING,
+                CommandText.of("kagami mirrors check {mirror}", mirror.mirror()));
+    }
+
+    private static LossSummary afterFailover(MirrorDescription mirror, List<TopicStatus> topics) {
+        String command = CommandText.of("kagami mirrors receipt {mirror}", mirror.mirror());
+        String count = Figures.counted(topics.size(), "topic");
+        long firstMs = topics.stream()
+                .mapToLong(topic -> topic.loss().stoppedAtMs())
+                .min()
+                .orElseThrow();
+        if (firstMs < 0) {
+            return new LossSummary(
+                    "The loss of the failover is not known yet",
+                    count + " failed over, and not all receipts are available.",
+                    Severity.WARNING,
+                    command);
+        }
+        FailoverLoss loss = total(topics);
+        Instant first = Instant.ofEpochSecond(firstMs / 1000);
+        Instant last = Instant.ofEpochSecond(loss.stoppedAtMs() / 1000);
+        boolean written = mirror.health().notes().stream().anyMatch(note -> note.is(StatusCode.SOURCE_WRITTEN));
+        return new LossSummary(
+                (loss.drained() ? "The drain lost " : "The failover lost ")
+                        + amount(loss)
+                        + (written ? ", but the source has received more since" : ""),
+                count + " failed over " + (first.equals(last) ? "at " : "between " + first + " and ") + last + "."
+                        + (loss.drained() && loss.exact()
+                                ? ""
+                                : evidence(loss, "before the failover")
+                                        + " Later writes to the source are not counted.")
+                        + (loss.aborted() == 0 ? "" : " Open transactions were aborted."),
+                loss.exact() && loss.records() == 0 && loss.aborted() == 0 && !written ? Severity.OK : Severity.WARNING,
+                command);
+    }
+
+    private static String amount(FailoverLoss loss) {
+        if (loss.exact()) {
+            return loss.records() == 0 ? "no records" : Figures.counted(loss.records(), "record");
+        }
+        return loss.windowMs() < 0
+                ? "an unknown number of records"
+                : "at most the last " + Figures.durationRoundedUp(loss.windowMs()) + " of writes";
+    }
+
+    private static String evidence(FailoverLoss loss, String relativeTo) {
+        String caughtUp = loss.windowMs() < 0
+                ? " Some partitions have not caught up since their leader started."
+                : " The destination last had every record " + Figures.durationRoundedUp(loss.windowMs()) + " "
+                        + relativeTo + ".";
+        return loss.exact() || loss.records() == 0
+                ? caughtUp
+                : caughtUp + " It lacks at least " + Figures.counted(loss.records(), "record") + ".";
+    }
+}

@@ -1,0 +1,90 @@
+package io.kagami.broker.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.MirrorHealth.TopicLoss;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class LossSummaryTest {
+    private static final MirrorHealth DEAD = Described.health(StatusCode.SOURCE_UNREACHABLE.of("T", "refused"));
+    private static final FailoverLoss DRAINED = new FailoverLoss(60_000, true, 0, true, 0, 0);
+
+    private record Topic(String state, FailoverLoss loss) {}
+
+    private static MirrorStatus status(MirrorHealth health, Topic... topics) {
+        MirrorTopicDescription[] described = new MirrorTopicDescription[topics.length];
+        List<TopicLoss> losses = new ArrayList<>();
+        for (int i = 0; i < topics.length; i++) {
+            described[i] = Described.topic("t" + i, topics[i].state() + ":-1");
+            losses.add(new TopicLoss("t" + i, topics[i].loss()));
+        }
+        MirrorSync groups = new MirrorSync("groups", "OK", null, 50_000, List.of());
+        return MirrorStatus.of(
+                Described.mirror(
+                        new MirrorHealth(health.source(), health.notes(), List.of(), losses),
+                        List.of(groups),
+                        described),
+                null);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "MIRRORING, -1, 0, true, 300, A failover now would lose no records",
+        "MIRRORING, -1, 6, true, 300, A failover now would lose 12 records",
+        "MIRRORING, -1, 0, false, 121000, A failover now would lose at most the last 3 min of writes",
+        "MIRRORING, -1, 0, false, -1, A failover now would lose an unknown number of records",
+        "STOPPED, 1, 6, true, 300, The failover lost 12 records",
+        "STOPPED, 1, 0, false, 4001, The failover lost at most the last 5 s of writes",
+        "STOPPED, -1, 0, true, 0, The loss of the failover is not known yet"
+    })
+    void theHeadlineOfTwoTopics(String state, long atMs, long records, boolean exact, long windowMs, String headline) {
+        Topic topic = new Topic(state, new FailoverLoss(atMs, false, records, exact, windowMs, 0));
+
+        assertThat(status(Described.CONNECTED, topic, topic).losses())
+                .extracting(LossSummary::headline)
+                .containsExactly(headline);
+    }
+
+    @Test
+    void aDeadSourceHasALastContactAndNoSyncIsOk() {
+        MirrorStatus status = status(DEAD, new Topic("MIRRORING", new FailoverLoss(-1, false, 3, false, 40_000, 0)));
+
+        assertThat(status.contactAgoMs()).isZero();
+        assertThat(Figures.timeBehind(status.millis(), status.loss())).isEqualTo("≤ 40 s");
+        assertThat(status.losses().get(0).detail()).contains("at least 3 records", "50 s old");
+        assertThat(status.syncs()).extracting(MirrorSync::state).containsExactly("OUTDATED");
+        assertThat(status.notes()).containsExactly(DEAD.source().text());
+    }
+
+    @Test
+    void afterAFailoverTheSourceIsNoLongerNeeded() {
+        MirrorStatus status = status(DEAD, new Topic("STOPPED", DRAINED));
+
+        assertThat(status.notes()).isEmpty();
+        assertThat(status.losses().get(0).severity()).isEqualTo(Severity.OK);
+        assertThat(status.losses().get(0).detail()).contains("1970-01-01T00:01:00Z");
+    }
+
+    @Test
+    void writesAfterADrainAndAPartialFailoverAreShown() {
+        Notice written = StatusCode.SOURCE_WRITTEN.of(5, "t (5)");
+        MirrorStatus status = status(Described.health(DEAD.source(), written), new Topic("STOPPED", DRAINED));
+
+        assertThat(status.notes()).containsExactly(written.text());
+        assertThat(status.verdict().severity()).isEqualTo(Severity.WARNING);
+        assertThat(status(DEAD, new Topic("STOPPED", DRAINED), new Topic("MIRRORING", FailoverLoss.UNKNOWN))
+                        .losses())
+                .extracting(LossSummary::severity)
+                .containsExactly(Severity.WARNING, Severity.OK);
+    }
+}

@@ -1,0 +1,52 @@
+package io.kagami.mirror.status;
+
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.Receipt;
+import io.kagami.protocol.status.FailoverLoss;
+import java.util.List;
+
+/** Derives a topic's {@link FailoverLoss} from its receipt, or from its partitions before a failover. */
+public final class FailoverLosses {
+    /** An older end offset may hide records of a source that hangs, or of a paused topic. */
+    private static final long CURRENT_MS = 10_000;
+
+    private FailoverLosses() {}
+
+    public static FailoverLoss of(Receipt receipt) {
+        return receipt.partitions().stream()
+                .map(part -> new FailoverLoss(
+                        receipt.stoppedAtMs(),
+                        receipt.drained(),
+                        Math.max(0, part.recordsBehind()),
+                        part.recordsBehind() >= 0
+                                && !part.sourceSilent()
+                                && (receipt.drained() || part.sourceEndAgeMs() <= CURRENT_MS),
+                        part.msBehind(),
+                        part.aborted().size()))
+                .reduce(FailoverLoss::plus)
+                .orElse(FailoverLoss.UNKNOWN);
+    }
+
+    public static FailoverLoss of(List<PartitionStatus> parts, long nowMs) {
+        return parts.stream()
+                .map(part -> of(part, nowMs))
+                .reduce(FailoverLoss::plus)
+                .orElse(FailoverLoss.UNKNOWN);
+    }
+
+    private static FailoverLoss of(PartitionStatus part, long nowMs) {
+        FetchStatus fetch = part.fetch();
+        SourceEnd end = fetch.sourceEnd();
+        // Fetch responses omit an idle partition, so its last measurement can be newer than its last catch-up.
+        boolean idle =
+                part.reportedPhase() == Phase.MIRRORING && end.offset() >= 0 && fetch.mirroredEnd() == end.offset();
+        long completeAtMs = Math.max(fetch.caughtUpAtMs(), idle ? end.measuredAtMs() : -1);
+        return new FailoverLoss(
+                -1,
+                false,
+                fetch.mirroredEnd() < 0 ? 0 : Math.max(0, end.offset() - fetch.mirroredEnd()),
+                fetch.lag() >= 0 && nowMs - end.measuredAtMs() <= CURRENT_MS,
+                completeAtMs < 0 ? -1 : Math.max(0, nowMs - completeAtMs),
+                0);
+    }
+}

@@ -1,0 +1,25 @@
+package io.kagami.protocol.status;
+
+/**
+ * What a failover has left on the source, or would leave now.
+ *
+ * @param stoppedAtMs -1 before the failover
+ * @param records the offsets that are known to be missing on the destination
+ * @param exact false if the source may have had more
+ * @param windowMs every missing record was written within this time before the failover, or before now; -1 if unknown
+ * @param aborted the open transactions that the failover has aborted, counted in each partition
+ */
+public record FailoverLoss(long stoppedAtMs, boolean drained, long records, boolean exact, long windowMs, int aborted) {
+    public static final FailoverLoss UNKNOWN = new FailoverLoss(-1, false, 0, false, -1, 0);
+
+    /** The loss of both partitions or topics together. */
+    public FailoverLoss plus(FailoverLoss other) {
+        return new FailoverLoss(
+                Math.max(stoppedAtMs, other.stoppedAtMs),
+                drained && other.drained,
+                records + Math.min(other.records, Long.MAX_VALUE - records),
+                exact && other.exact,
+                windowMs < 0 || other.windowMs < 0 ? -1 : Math.max(windowMs, other.windowMs),
+                aborted + other.aborted);
+    }
+}
