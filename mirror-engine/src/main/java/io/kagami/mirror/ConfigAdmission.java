@@ -113,7 +113,18 @@ public final class ConfigAdmission {
         throw new Refused(Errors.INVALID_CONFIG.code(), lines(problems));
     }
 
-    private static String lines(List<String> problems) {
+    /** Whether the mirror has this value, which is in clear text. A secret that cannot be decrypted differs. May read the key file. */
+    public boolean isStored(MirrorSpec mirror, String key, String value) {
+        return value != null
+                && !connectionChanges.differs(
+                        mirror.name(),
+                        key,
+                        mirror.configs().get(key),
+                        stored -> stored != null && Printable.digest(stored).equals(Printable.digest(value)));
+    }
+
+    /** A bounded message with one problem per line. */
+    public static String lines(List<String> problems) {
         List<String> distinct = problems.stream().distinct().toList();
         StringJoiner lines = new StringJoiner("\n");
         for (int i = 0; i < distinct.size(); i++) {

@@ -58,7 +58,7 @@ final class ConnectionChanges {
                         before -> SecurityChanges.samePrincipal(key, before, requested.get(key))));
     }
 
-    private boolean differs(String mirror, String key, String stored, Predicate<String> sameAs) {
+    boolean differs(String mirror, String key, String stored, Predicate<String> sameAs) {
         try {
             String before = credentials
                     .decrypt(mirror, Collections.singletonMap(key, stored))

@@ -82,6 +82,47 @@ public final class MirrorMessages {
     /** @param kind as in NodeMessages */
     public record NodeMessage(short kind, ByteBuffer bytes) {}
 
+    public record ApplyClusterMirrorsRequest(List<MirrorDefinition> mirrors, boolean dryRun) implements Body {
+        public static final int MIRRORS_MAX = 1000;
+    }
+
+    /** All configs of a mirror. A null value keeps the stored one. Printing shows the keys only. */
+    public record MirrorDefinition(String mirror, Map<String, String> configs) {
+        @Override
+        public String toString() {
+            return "MirrorDefinition[mirror=" + mirror + ", configs=" + configs.keySet() + "]";
+        }
+    }
+
+    /**
+     * @param mirrors after an error, only those that caused it
+     * @param unlisted the visible mirrors that the request does not name
+     */
+    public record ApplyClusterMirrorsResponse(
+            short errorCode, @Nullable String errorMessage, List<MirrorDiff> mirrors, List<String> unlisted)
+            implements ResponseBody {}
+
+    /** @param errorMessage one problem per line */
+    public record MirrorDiff(
+            String mirror,
+            short errorCode,
+            @Nullable String errorMessage,
+            boolean created,
+            List<ConfigDiff> changes,
+            List<String> warnings) {}
+
+    /** Both values of a secret are null. */
+    public record ConfigDiff(String key, Kind kind, boolean secret, @Nullable String before, @Nullable String after) {
+        public enum Kind {
+            UNKNOWN,
+            ADDED,
+            CHANGED,
+            REMOVED,
+            /** The secret is stored if it differs, but the client may not learn whether it does. */
+            UNDISCLOSED
+        }
+    }
+
     public record DeleteClusterMirrorRequest(String mirror) implements MirrorRequest {}
 
     /**

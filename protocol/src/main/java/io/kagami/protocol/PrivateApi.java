@@ -1,6 +1,8 @@
 package io.kagami.protocol;
 
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
@@ -65,7 +67,8 @@ public enum PrivateApi {
     /** From a broker without a controller listener, to the controller listener of another node. */
     POLL_NODE_MESSAGES(10021, 0, PollNodeMessagesRequest.class, PollNodeMessagesResponse.class),
     DESCRIBE_MIRROR_OPERATIONS(10022, 0, DescribeMirrorOperationsRequest.class, DescribeMirrorOperationsResponse.class),
-    RESTORE_MIRROR_TOPICS(10023, 0, MirrorTopicsRequest.class, MirrorResponse.class);
+    RESTORE_MIRROR_TOPICS(10023, 0, MirrorTopicsRequest.class, MirrorResponse.class),
+    APPLY_CLUSTER_MIRRORS(10024, 0, ApplyClusterMirrorsRequest.class, ApplyClusterMirrorsResponse.class);
 
     private static final PrivateApi[] VALUES = values();
 

@@ -67,16 +67,14 @@ public final class MirrorAlteration {
                     new Refusal(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), "There is no mirror '" + name + "'."));
         }
         Map<String, String> changes = new HashMap<>();
-        Refusal refusal = wanted.collect(new Now(mirror), mirror.configs(), changes)
-                .or(() -> aclSyncDenial(mirror, changes, access))
-                .or(() -> guessDenial(mirror, changes, access))
-                .orElseGet(() -> pinned(mirror, changes));
+        Refusal refusal =
+                wanted.collect(new Now(mirror), mirror.configs(), changes).orElse(null);
         if (refusal != null) {
             return refused(refusal);
         }
         ConfigAdmission.Admitted admitted;
         try {
-            admitted = admission.admit(name, mirror.configs(), changes, validateOnly);
+            admitted = admit(mirror, changes, validateOnly, access);
         } catch (Refused e) {
             return refused(new Refusal(e.errorCode(), e.getMessage()));
         }
@@ -90,6 +88,21 @@ public final class MirrorAlteration {
         return cluster.propose(new MirrorConfigChanged(name, admitted.changes()))
                 .handle((image, failure) -> failure == null ? note : MetadataErrors.refusalIn(failure))
                 .toCompletableFuture();
+    }
+
+    /** Checks the further rights and the values of a change, and throws {@link Refused} if it may not be stored. */
+    ConfigAdmission.Admitted admit(
+            MirrorSpec mirror, Map<String, String> changes, boolean validateOnly, Access access) {
+        throwIfPresent(aclSyncDenial(mirror, changes, access)
+                .or(() -> guessDenial(mirror, changes, access))
+                .or(() -> Optional.ofNullable(pinned(mirror, changes))));
+        return admission.admit(mirror.name(), mirror.configs(), changes, validateOnly);
+    }
+
+    static void throwIfPresent(Optional<Refusal> refusal) {
+        if (refusal.isPresent()) {
+            throw new Refused(refusal.get().errorCode(), refusal.get().message());
+        }
     }
 
     private Optional<Refusal> aclSyncDenial(MirrorSpec mirror, Map<String, String> changes, Access access) {
@@ -135,7 +148,7 @@ public final class MirrorAlteration {
     }
 
     /** A note on the running topics that the exclude list pauses. */
-    private Optional<String> paused(String mirror, TopicSelector exclude) {
+    Optional<String> paused(String mirror, TopicSelector exclude) {
         List<String> topics = cluster.image().topics().values().stream()
                 .filter(topic -> mirror.equals(topic.mirror()) && topic.desired() == Desired.MIRRORING)
                 .map(TopicImage::name)

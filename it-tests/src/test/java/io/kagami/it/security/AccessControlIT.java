@@ -88,6 +88,8 @@ class AccessControlIT {
         try (Operator user = new Operator(kagami.scramClient(operation))) {
             for (PrivateApi api : EnumSet.complementOf(EnumSet.of(
                     PrivateApi.LIST_CLUSTER_MIRRORS,
+                    // Its rights depend on whether the mirror exists; see MirrorApplicationTest.
+                    PrivateApi.APPLY_CLUSTER_MIRRORS,
                     PrivateApi.NODE_MESSAGES,
                     PrivateApi.POLL_NODE_MESSAGES,
                     PrivateApi.NODE_CALLS))) {

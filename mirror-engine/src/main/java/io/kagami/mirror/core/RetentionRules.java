@@ -24,7 +24,7 @@ public final class RetentionRules {
     private static final String RETENTION_BYTES = "retention.bytes";
 
     /** These decide which records retention and compaction remove. */
-    static final Set<String> CLEANING_KEYS = Set.of(
+    public static final Set<String> CLEANING_KEYS = Set.of(
             POLICY,
             RETENTION_MS,
             RETENTION_BYTES,

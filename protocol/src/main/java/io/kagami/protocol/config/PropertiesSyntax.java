@@ -63,6 +63,13 @@ public final class PropertiesSyntax {
         return syntax;
     }
 
+    /** Entries that were parsed from another syntax. */
+    public static PropertiesSyntax of(Map<String, Entry> entries, String origin) {
+        PropertiesSyntax syntax = new PropertiesSyntax("", origin);
+        syntax.entries.putAll(entries);
+        return syntax;
+    }
+
     /** Empty after a syntax error, when fragments of a secret may look like keys. */
     public Map<String, Entry> validEntries() {
         return errors.isEmpty() ? entries : Map.of();

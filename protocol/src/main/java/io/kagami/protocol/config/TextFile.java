@@ -31,7 +31,7 @@ public final class TextFile {
                     subject + " cannot be read: " + ConfigText.escape(String.valueOf(e.getMessage())), e);
         }
         if (bytes.length > BYTES_MAX) {
-            throw new InvalidConfig(subject + " is larger than 4 MiB; check that it is a properties file");
+            throw new InvalidConfig(subject + " is larger than 4 MiB; check that it is the right file");
         }
         String text = new String(bytes, charset(bytes));
         if (text.indexOf(0) >= 0) {

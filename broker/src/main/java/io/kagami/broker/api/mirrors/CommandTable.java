@@ -18,6 +18,7 @@ import io.kagami.broker.net.ErrorResponses;
 import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
@@ -85,6 +86,11 @@ public final class CommandTable {
                         onMirror(ALTER_CONFIGS),
                         "mirror.alter",
                         withAccess(AlterClusterMirrorRequest.class, to.mirrors::alter));
+            case APPLY_CLUSTER_MIRRORS ->
+                watched(
+                        Guard.IN_HANDLER,
+                        "mirror.apply",
+                        withAccess(ApplyClusterMirrorsRequest.class, to.mirrors::apply));
             case DELETE_CLUSTER_MIRROR ->
                 watched(onMirror(DELETE), "mirror.delete", on(DeleteClusterMirrorRequest.class, to.mirrors::delete));
             case START_MIRROR_TOPICS ->

@@ -4,6 +4,7 @@ import io.kagami.broker.api.Repeats;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.config.MirrorAlteration;
+import io.kagami.broker.config.MirrorApplication;
 import io.kagami.broker.coordinator.CurrentImage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
@@ -24,6 +25,8 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
@@ -229,6 +232,13 @@ public final class MirrorHandler {
                         result == null ? null : result.message(),
                         List.of(),
                         List.of()));
+    }
+
+    CompletionStage<ApplyClusterMirrorsResponse> apply(ApplyClusterMirrorsRequest request, Access access) {
+        return currentImage
+                .get()
+                .thenCompose(image ->
+                        admission.inOrder(() -> new MirrorApplication(cluster, admission, request, access).run()));
     }
 
     CompletionStage<MirrorResponse> delete(DeleteClusterMirrorRequest request) {

@@ -7,6 +7,9 @@ import io.kagami.mirror.MirrorKey;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.ConfigDiff;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.MirrorRequest;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -120,8 +123,28 @@ public final class MirrorAudit implements Handler {
                                             .map(config -> config.name())))
                             .toList();
         }
+        if (((PrivateMessage) request).body() instanceof ApplyClusterMirrorsRequest apply) {
+            return apply.dryRun()
+                    ? List.of()
+                    : applied(apply, (ApplyClusterMirrorsResponse) ((PrivateMessage) response).body());
+        }
         return mirrorRequest(
                 (MirrorRequest) ((PrivateMessage) request).body(), (ResponseBody) ((PrivateMessage) response).body());
+    }
+
+    private static List<Map<String, Object>> applied(
+            ApplyClusterMirrorsRequest request, ApplyClusterMirrorsResponse response) {
+        if (response.errorCode() != 0) {
+            return request.mirrors().stream()
+                    .limit(FAILURES_MAX)
+                    .map(each -> result(each.mirror(), response.errorCode()))
+                    .toList();
+        }
+        return response.mirrors().stream()
+                .filter(diff -> !diff.changes().isEmpty())
+                .map(diff -> configChange(
+                        diff.mirror(), diff.errorCode(), diff.changes().stream().map(ConfigDiff::key)))
+                .toList();
     }
 
     private static List<Map<String, Object>> mirrorRequest(MirrorRequest request, ResponseBody response) {

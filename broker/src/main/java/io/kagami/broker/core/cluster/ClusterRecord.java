@@ -1,12 +1,15 @@
 package io.kagami.broker.core.cluster;
 
+import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 
 /** One proposed change of the cluster's metadata; {@link ClusterRules} says whether it holds, {@link ClusterState} what it does. */
@@ -20,6 +23,7 @@ public sealed interface ClusterRecord
                 ClusterRecord.LeaderEpochsRaised,
                 ClusterRecord.MirrorCreated,
                 ClusterRecord.MirrorConfigChanged,
+                ClusterRecord.MirrorsApplied,
                 ClusterRecord.BrokerConfigChanged,
                 ClusterRecord.GroupConfigChanged,
                 ClusterRecord.SubscriptionChanged,
@@ -96,6 +100,23 @@ public sealed interface ClusterRecord
 
     /** @param changes new values; a null value removes one */
     record MirrorConfigChanged(String mirror, Map<String, String> changes) implements ClusterRecord {}
+
+    /** Creates or reconfigures all of these mirrors, or none. */
+    record MirrorsApplied(List<MirrorReplacement> mirrors) implements ClusterRecord {}
+
+    /** @param expected the {@link #digest} of the mirror that the configs were validated against */
+    record MirrorReplacement(String name, String expected, Map<String, String> configs) {
+        /** Null for a mirror that does not exist. Replaying the log recomputes it, so it is part of the format. */
+        public static String digest(MirrorSpec mirror) {
+            if (mirror == null) {
+                return null;
+            }
+            StringBuilder text = new StringBuilder();
+            new TreeMap<>(mirror.configs())
+                    .forEach((key, value) -> text.append(Printable.digest(key)).append(Printable.digest(value)));
+            return Printable.digest(text.toString());
+        }
+    }
 
     /**
      * @param broker id of one broker, or {@link ClusterImage#ALL_BROKERS}

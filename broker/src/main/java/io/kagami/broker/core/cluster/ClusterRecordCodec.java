@@ -9,6 +9,8 @@ import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochsRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorReplacement;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorsApplied;
 import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsAllocated;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
@@ -86,6 +88,10 @@ public final class ClusterRecordCodec {
             header(out, 15).list(r.raises(), raise -> out.uuid(raise.id())
                     .int32(raise.partition())
                     .int32(raise.epoch()));
+        } else if (record instanceof MirrorsApplied r) {
+            header(out, 29).list(r.mirrors(), each -> out.string(each.name())
+                    .string(each.expected())
+                    .strings(each.configs()));
         } else if (record instanceof MirrorConfigChanged r) {
             header(out, 17).string(r.mirror()).strings(r.changes());
         } else if (record instanceof BrokerConfigChanged r) {
@@ -177,6 +183,7 @@ public final class ClusterRecordCodec {
                         in.uuid(), in.int32(), in.list(in::int32), in.int8() != 0, in.list(() -> in.list(in::int32)));
             case 27 -> new OperationStored(in.string(), in.int32(), OperationTable.readOperation(in));
             case 28 -> new RestoresFinished(in.list(in::uuid), in.int64());
+            case 29 -> new MirrorsApplied(in.list(() -> new MirrorReplacement(in.string(), in.string(), in.strings())));
             case SecurityCodec.ACLS, SecurityCodec.CREDENTIALS, SecurityCodec.QUOTAS -> SecurityCodec.read(type, in);
             default ->
                 throw new IllegalStateException("unknown type of metadata record: " + type

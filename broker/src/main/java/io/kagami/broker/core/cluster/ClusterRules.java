@@ -10,6 +10,8 @@ import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochsRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorReplacement;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorsApplied;
 import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsAllocated;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
@@ -27,6 +29,7 @@ import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.acl.AclOwners;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidTopicException;
@@ -63,6 +66,23 @@ public final class ClusterRules {
         return Optional.ofNullable(newMirror(state, name));
     }
 
+    public static Optional<Refusal> checkApplied(ClusterImage state, MirrorsApplied record) {
+        if (!state.brokers().tracksDamage()) {
+            return Optional.of(Refusal.of(
+                    Errors.UNSUPPORTED_VERSION,
+                    "Applying a file needs the same release on every node; finish the upgrade first."));
+        }
+        return record.mirrors().stream()
+                .filter(each -> !Objects.equals(
+                        each.expected(),
+                        MirrorReplacement.digest(state.mirrors().get(each.name()))))
+                .findFirst()
+                .map(each -> Refusal.of(
+                        Errors.INVALID_UPDATE_VERSION,
+                        "Another request has just changed mirror '" + each.name()
+                                + "', so nothing was applied. Apply the file again."));
+    }
+
     /** The rules of a new topic's name and partition count. */
     public static Optional<Refusal> checkNewTopic(ClusterImage state, String name, int partitions) {
         return checkNewName(state, name)
@@ -86,6 +106,8 @@ public final class ClusterRules {
             return leaderEpochRaised(state, r);
         } else if (record instanceof MirrorCreated r) {
             return ReplicationRules.checkMirrorsPossible(state).orElseGet(() -> newMirror(state, r.name()));
+        } else if (record instanceof MirrorsApplied r) {
+            return checkApplied(state, r).orElse(null);
         } else if (record instanceof MirrorConfigChanged r) {
             return state.mirrors().containsKey(r.mirror()) ? null : unknownMirror(r.mirror());
         } else if (record instanceof AclsChanged r && AclOwners.isSystem(r.owner())) {

@@ -9,6 +9,8 @@ import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochsRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
 import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorReplacement;
+import io.kagami.broker.core.cluster.ClusterRecord.MirrorsApplied;
 import io.kagami.broker.core.cluster.ClusterRecord.OperationStored;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsAllocated;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
@@ -326,6 +328,8 @@ public final class ClusterState implements ClusterImage {
                 });
             } else if (record instanceof MirrorCreated r) {
                 put(new MirrorSpec(r.name(), null, Map.copyOf(r.configs())));
+            } else if (record instanceof MirrorsApplied r) {
+                r.mirrors().forEach(this::replace);
             } else if (record instanceof MirrorConfigChanged r) {
                 MirrorSpec was = mirrors.get(r.mirror());
                 put(new MirrorSpec(was.name(), was.sourceClusterId(), changed(was.configs(), r.changes())));
@@ -406,6 +410,12 @@ public final class ClusterState implements ClusterImage {
                 namesByLikeness = namesByLikeness.with(likeness(topic.name()), topic.name());
             }
             topics = topics.with(topic.name(), topic);
+        }
+
+        private void replace(MirrorReplacement mirror) {
+            MirrorSpec was = mirrors.get(mirror.name());
+            put(new MirrorSpec(
+                    mirror.name(), was == null ? null : was.sourceClusterId(), Map.copyOf(mirror.configs())));
         }
 
         private void put(MirrorSpec mirror) {
