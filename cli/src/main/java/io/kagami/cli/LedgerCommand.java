@@ -70,6 +70,8 @@ final class LedgerCommand implements Callable<Integer> {
             screen.err()
                     .println("No entries: no truncation or offset gap was recorded. For the lag at "
                             + "failover, run: kagami mirrors receipt NAME");
+        } else if (screen.live()) {
+            entries.forEach(new LedgerView(screen)::print);
         } else {
             LedgerRows.entries(entries).lines().forEach(screen.out()::println);
         }

@@ -139,7 +139,7 @@ final class LedgerRows {
         return objects;
     }
 
-    private static String time(Object ms) {
+    static String time(Object ms) {
         return ms instanceof Long value && value >= 0
                 ? Instant.ofEpochMilli(value).truncatedTo(ChronoUnit.SECONDS).toString()
                 : Numbers.UNKNOWN;

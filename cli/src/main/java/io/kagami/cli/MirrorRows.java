@@ -15,6 +15,7 @@ import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.SyncNotes;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -270,7 +271,10 @@ final class MirrorRows {
             if (sync.name().equals(MirrorSync.HUNG_DISKS)) {
                 remarks.add(sync.errorMessage());
             } else if (sync.errorMessage() != null) {
-                remarks.add("sync of " + sync.name() + ": " + oneLine(sync.errorMessage()));
+                boolean unreachable =
+                        mirror.health() != null && mirror.health().source().is(StatusCode.SOURCE_UNREACHABLE);
+                remarks.add("sync of " + sync.name() + ": "
+                        + (unreachable ? "waiting for the source" : oneLine(sync.errorMessage())));
             }
             notable(sync, mirror.health())
                     .forEach(note -> remarks.add("sync of " + sync.name() + ": " + oneLine(note)));

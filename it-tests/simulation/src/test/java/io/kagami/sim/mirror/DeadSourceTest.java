@@ -23,6 +23,8 @@ class DeadSourceTest {
             MirrorHealth health = world.operator.describe().health();
             assertThat(health.source().remedy()).contains(Remedy.CHECK_SOURCE);
             assertThat(health.notes()).isEmpty();
+            assertThat(world.operator.cli("mirrors", "describe").err())
+                    .containsOnlyOnce(health.source().values().get("advice"));
             assertThat(health.text().split("[.;] ")).hasSize(2);
             assertThat(world.operator.start("t1").errorMessage().split("[.;] "))
                     .hasSize(2)
