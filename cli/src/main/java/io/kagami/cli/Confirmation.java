@@ -22,6 +22,8 @@ final class Confirmation {
     /** No other request has this timeout, so in the shell a preview has its own connection and cannot delay the command. */
     static final Duration PREVIEW_TIME = Duration.ofSeconds(140);
 
+    private static final String DECLINED = "Not confirmed. Nothing was changed.";
+
     @Option(names = "--yes", description = "Skip the preview and the prompt in a terminal.")
     private boolean yes;
 
@@ -59,11 +61,13 @@ final class Confirmation {
         PrintWriter terminal = screen.terminal().out();
         terminal.println();
         screen.fit(consequence).forEach(terminal::println);
+        ExitHint.set(() -> terminal.println("\n" + DECLINED));
         String reply = screen.keyboard().readLine(TerminalText.escape(question) + " [y/N] ");
+        ExitHint.clear();
         if (reply == null
                 || !reply.strip().matches("(?i)y|yes")
                 || Thread.currentThread().isInterrupted()) {
-            throw new Refused("Not confirmed. Nothing was changed.");
+            throw new Refused(DECLINED);
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.kagami.cli;
 
-/** What the CLI prints if a signal ends it while the broker continues a command. */
+/** What the CLI prints if a signal ends it during a prompt or an operation. */
 final class ExitHint {
 
     private static volatile Runnable current = () -> {};

@@ -176,7 +176,7 @@ final class OperationWait {
     private String interruption() {
         return dryRun || unsupported
                 ? unfinished("Interrupted.").getMessage()
-                : "Interrupted, but the operation is not cancelled. To get its result:\n  " + waitCommand();
+                : "Interrupted. The operation may still be running. To get its result:\n  " + waitCommand();
     }
 
     private String waitCommand() {

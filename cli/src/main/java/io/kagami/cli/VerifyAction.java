@@ -136,7 +136,7 @@ final class VerifyAction extends MirrorAction {
         if (json) {
             lines.add(Json.write(report.json()));
         } else {
-            lines.addAll(report.table().lines());
+            lines.addAll((hasFixedLayout() ? report.fixedTable() : report.table()).lines());
             lines.addAll(FindingLines.section("Differences", report.findings(), Severity.ERROR));
             lines.addAll(FindingLines.section("Could not be compared", report.findings(), Severity.UNKNOWN));
             lines.addAll(FindingLines.section(

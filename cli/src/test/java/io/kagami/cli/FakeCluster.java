@@ -1,6 +1,7 @@
 package io.kagami.cli;
 
 import io.kagami.protocol.MirrorMessages.Body;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
@@ -12,6 +13,7 @@ import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.UnsupportedApi;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -35,6 +37,11 @@ final class FakeCluster implements ClusterClient {
     boolean dies;
 
     boolean closed;
+    /** Replaces the response to a dry run. */
+    CompletableFuture<MirrorResponse> dryRun;
+    /** The broker is of a release without operations. */
+    boolean withoutOperations;
+
     /** With its tagged fields. */
     volatile MirrorTopicsRequest lastCommand;
     /** A command gets its response after so many polls for its progress. */
@@ -56,10 +63,16 @@ final class FakeCluster implements ClusterClient {
             waits = pollsBeforeResponse.get() > 0;
             asked.add(
                     new MirrorTopicsRequest(command.mirror(), command.topics(), command.exclude(), command.options()));
+            if (dryRun != null && command.options().contains("dry-run")) {
+                return dryRun.thenApply(body -> new Answer(PrivateMessages.response(message.api(), body)));
+            }
         } else if (message.api() != PrivateApi.DESCRIBE_MIRROR_OPERATIONS) {
             asked.add(message.body());
         } else if (pollsBeforeResponse.decrementAndGet() == 0) {
             polled.complete(null);
+        }
+        if (withoutOperations && message.api() == PrivateApi.DESCRIBE_MIRROR_OPERATIONS) {
+            return CompletableFuture.failedFuture(new UnsupportedApi("unknown API"));
         }
         Body answer = answers.get(message.api());
         if (answer == null) {

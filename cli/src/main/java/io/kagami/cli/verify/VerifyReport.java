@@ -95,6 +95,15 @@ public final class VerifyReport {
 
     /** The records of each topic. */
     public Table table() {
+        return table("not compared");
+    }
+
+    /** The table for scripts, which expect one word and take an empty topic as identical. */
+    public Table fixedTable() {
+        return table(scope.hasOffsets() ? "-" : "yes");
+    }
+
+    private Table table(String nothingCompared) {
         Table table = new Table("TOPIC", "PARTITIONS", "OFFSETS", "BYTES", "IDENTICAL");
         partitions.stream()
                 .collect(Collectors.groupingBy(
@@ -108,20 +117,18 @@ public final class VerifyReport {
                         Numbers.count(ofTopic.stream()
                                 .mapToLong(PartitionProgress::bytes)
                                 .sum()),
-                        verdict(ofTopic)));
+                        verdict(ofTopic, nothingCompared)));
         return table;
     }
 
-    private String verdict(List<PartitionProgress> ofTopic) {
+    private String verdict(List<PartitionProgress> ofTopic, String nothingCompared) {
         List<ReplicaFinding> found = ofTopic.stream()
                 .flatMap(partition -> partition.findings().stream())
                 .toList();
         if (!found.isEmpty()) {
             return found.stream().anyMatch(ReplicaFinding::differs) ? "NO" : Numbers.UNKNOWN;
         }
-        return scope.hasOffsets() && ofTopic.stream().allMatch(partition -> partition.comparedOffsets() == 0)
-                ? "-"
-                : "yes";
+        return ofTopic.stream().allMatch(partition -> partition.comparedOffsets() == 0) ? nothingCompared : "yes";
     }
 
     public String summary() {
@@ -136,6 +143,9 @@ public final class VerifyReport {
                 .sum();
         return (isEqual() ? "No differences. " : "The verification is incomplete. ")
                 + compared
+                + (partitions.stream().allMatch(partition -> partition.comparedOffsets() == 0)
+                        ? " No records were compared."
+                        : "")
                 + (unmirrored == 0
                         ? ""
                         : " The destination lacks the last " + Numbers.count(unmirrored) + " source offsets.");

@@ -22,8 +22,6 @@ public final class MirrorSummary {
     private static final String MIRRORING = "MIRRORING";
     private static final int TOPIC_ROWS_MIN = 5;
     private static final int NAME_COLUMNS_MIN = 16;
-    /** The width of the topic table without the names. */
-    private static final int FIGURE_COLUMNS = 48;
 
     /** @param state the worst of its partitions */
     private record Topic(String name, String state, int partitions, long lag, long lagMs) {}
@@ -142,7 +140,20 @@ public final class MirrorSummary {
             return lines;
         }
         int shown = Math.max(TOPIC_ROWS_MIN, rows - lines.size() - 2);
-        int nameColumns = Math.max(NAME_COLUMNS_MIN, screen.size().get().columns() - FIGURE_COLUMNS);
+        int narrowest = topicRows(screen, shown, NAME_COLUMNS_MIN).stream()
+                .mapToInt(String::length)
+                .max()
+                .orElseThrow();
+        int spare = Math.max(0, screen.size().get().panelColumns() - narrowest);
+        lines.addAll(topicRows(screen, shown, NAME_COLUMNS_MIN + spare));
+        if (topics.size() > shown) {
+            lines.add("... and " + Numbers.of(topics.size() - shown, "more topic") + "; --by-partition lists all");
+        }
+        lines.add("");
+        return lines;
+    }
+
+    private List<String> topicRows(Screen screen, int shown, int nameColumns) {
         Table table = new Table("TOPIC", "PARTITIONS", "STATE", "LAG");
         topics.stream()
                 .limit(shown)
@@ -151,11 +162,6 @@ public final class MirrorSummary {
                         topic.partitions(),
                         topic.state(),
                         topic.state().equals(STOPPED) ? "-" : lag(topic.lag(), topic.lagMs())));
-        lines.addAll(table.lines());
-        if (topics.size() > shown) {
-            lines.add("... and " + Numbers.of(topics.size() - shown, "more topic") + "; --by-partition lists all");
-        }
-        lines.add("");
-        return lines;
+        return table.lines();
     }
 }

@@ -138,4 +138,12 @@ class VerifyReportTest {
         ledger.add("t", 0, "FAILBACK_CUT", 0);
         assertThat(ledger.findings()).extracting(MirrorFinding::severity).containsExactly(Severity.WARNING);
     }
+
+    @Test
+    void aTopicWithoutComparedOffsetsIsNotCalledIdentical() {
+        VerifyReport report = report(ALL, partition(ALL, 0, 0, 30));
+        assertThat(report.table().lines().get(1)).endsWith("not compared");
+        assertThat(report.summary()).contains("No records were compared.");
+        assertThat(report.fixedTable().lines().get(1)).endsWith("yes");
+    }
 }

@@ -20,6 +20,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
@@ -28,8 +29,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code kagami shell}, {@code --watch} and the completion scripts in a real terminal. The shell connects to a SASL_SSL listener. */
+/** {@code kagami shell}, prompts, help, {@code --watch} and the completion scripts in a real terminal. The shell connects to a SASL_SSL listener. */
 @FullTier
 class ShellIT {
     private static final String PROMPT = "kagami>";
@@ -88,7 +90,11 @@ class ShellIT {
 
     /** Leaves only the prompt on the screen, so that a later wait cannot match earlier output. */
     private static Tmux clear(Tmux terminal) {
-        terminal.press("C-u").press("C-l").awaitRows(rows -> assertThat(rows).containsExactly(PROMPT));
+        return clear(terminal, PROMPT);
+    }
+
+    private static Tmux clear(Tmux terminal, String prompt) {
+        terminal.press("C-u").press("C-l").awaitRows(rows -> assertThat(rows).containsExactly(prompt));
         return terminal;
     }
 
@@ -104,7 +110,7 @@ class ShellIT {
                 .all());
         try (Tmux terminal = bash(TestDirs.fresh("shell-completion"))) {
             openShell(terminal);
-            terminal.type("mi\t--desc\t--mirror p\t").awaitLine(PROMPT + " mirrors --describe --mirror prod");
+            terminal.type("mi\tdesc\tp\t").awaitLine(PROMPT + " mirrors describe prod");
             terminal.type("--topics orders,c\t").awaitText("--topics orders,company.division.application.events-");
             clear(terminal)
                     .type("groups --describe --group 'night s\t")
@@ -133,7 +139,7 @@ class ShellIT {
                     .enter("mirrors \\")
                     .awaitLine(">")
                     .enter("--list")
-                    .awaitText("SOURCE-CLUSTER-ID")
+                    .awaitText("WORST-LAG")
                     .awaitLine(PROMPT);
             run(terminal, "configs --alter --topic orders --add-config ssl.key.password=hunter2", "kagami: ");
             terminal.press("C-d").awaitLine("$");
@@ -157,7 +163,7 @@ class ShellIT {
             terminal.enter("export HOME=$PWD/missing KAGAMI_CDS=");
             openShell(terminal);
             terminal.awaitText("History is not saved");
-            run(terminal, "mirrors --list", "SOURCE-CLUSTER-ID");
+            run(terminal, "mirrors --list", "WORST-LAG");
             terminal.press("Up").awaitLine(PROMPT + " mirrors --list");
         }
         assertThat(dir.resolve("missing")).doesNotExist();
@@ -171,7 +177,7 @@ class ShellIT {
             terminal.enter("mirrors --describe --mirror prod --watch").awaitText("40 topics, 40 partitions");
             terminal.press("C-c").awaitText("^C" + PROMPT);
             terminal.type("unfinished").awaitText("unfinished").press("C-c").awaitText("unfinished^C" + PROMPT);
-            terminal.enter("mirrors --list").awaitText("SOURCE-CLUSTER-ID");
+            terminal.enter("mirrors list").awaitText("WORST-LAG");
         }
     }
 
@@ -214,6 +220,75 @@ class ShellIT {
                 kagami.resume();
             }
             run(terminal, "topics --topic orders", "PARTITIONS");
+        }
+    }
+
+    @Test
+    void theHelpOfMirrorsFitsTheTerminal() {
+        try (Tmux terminal = bash(TestDirs.fresh("mirrors-help"))) {
+            for (String command : List.of("", "plan", "start", "failover")) {
+                terminal.enter("clear; kagami mirrors " + command + " --help")
+                        .awaitText("Usage: kagami mirrors " + command)
+                        .awaitLine("$");
+                terminal.awaitRows(rows -> assertThat(rows)
+                        .contains("Examples:")
+                        .first()
+                        .asString()
+                        .startsWith("Usage:"));
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFailoverAsksFirst(boolean inShell) {
+        String name = inShell ? "inside" : "outside";
+        String prompt = inShell ? PROMPT : "$";
+        UnaryOperator<String> command = words ->
+                inShell ? "mirrors " + words : "kagami mirrors " + words + " --bootstrap-server " + kagami.bootstrap();
+        String failover = command.apply("failover " + name + " --topics all");
+        String question = "Proceed with the failover? [y/N]";
+        try (Tmux terminal = bash(TestDirs.fresh("confirm-" + name));
+                Operator operator = new Operator(kagami);
+                ScriptedSource origin = ScriptedSource.start(1)) {
+            ScriptedSource.Topic topic = origin.create(name, 1);
+            origin.change(() -> topic.log(0).append(3));
+            operator.create(name, origin.bootstrap(), "topics.include=" + name);
+            operator.becomes(name, name, 0, partition -> partition.lag() == 0);
+            if (inShell) {
+                openShell(terminal);
+            }
+            for (String no : List.of("Enter", "C-d", "C-c")) {
+                clear(terminal, prompt).enter(failover).awaitLine(question).awaitText(name + ": would become writable");
+                terminal.press(no).awaitText("Nothing was changed").awaitLine(prompt);
+                assertThat(kagami.states(name).values()).containsOnly("MIRRORING");
+            }
+            terminal.enter(command.apply("describe prod")).awaitText("Topics: ").awaitLine(prompt);
+
+            // The source stops responding, so the drain cannot finish.
+            origin.lie((node, api, request, honest) -> null);
+            clear(terminal, prompt).enter(command.apply("drain " + name + " --topics all --timeout 10m"));
+            terminal.awaitLine("Proceed with the drain? [y/N]").enter("y").awaitText("Source of " + name);
+            terminal.press("C-c").awaitText("kagami mirrors wait " + name).awaitLine(prompt);
+            terminal.enter(command.apply("pause " + name + " --topics all"))
+                    .awaitText("Paused")
+                    .awaitLine(prompt);
+
+            kagami.pause();
+            try {
+                clear(terminal, prompt)
+                        .enter(failover + " --force")
+                        .awaitLine(question)
+                        .awaitText("No preview");
+            } finally {
+                kagami.resume();
+            }
+            terminal.enter("y").awaitText("Stopped 1 topic").awaitLine(prompt);
+            assertThat(kagami.states(name).values()).containsOnly("STOPPED");
+            terminal.enter(command.apply("list " + name))
+                    .awaitText("FAILED_OVER")
+                    .awaitLine(prompt);
+            terminal.enter(command.apply("delete " + name + " --yes")).awaitText("Deleted mirror");
         }
     }
 
@@ -332,6 +407,9 @@ class ShellIT {
             terminal.press("C-u")
                     .type("kagami salv\tprod\t--from\t")
                     .awaitLine("$ kagami salvage produce --from-offset");
+            terminal.press("C-u")
+                    .type("kagami mir\tfail\tprod --fo\t")
+                    .awaitLine("$ kagami mirrors failover prod --force");
             terminal.press("C-u").type("kagami comp\tz\t").awaitLine("$ kagami completion zsh");
         }
     }

@@ -57,6 +57,10 @@ public final class ReceiptText {
             return "lag at failover unknown: the lag was " + records + " at the source's last response, "
                     + seconds(ageMs) + " before failover; later records are missing and not counted";
         }
+        if (receipt.drained() && records == 0) {
+            // The source was idle, so the age adds nothing, and all topics of a drain share one note.
+            return "lag 0 as of the failover";
+        }
         return "lag " + records + " as of " + seconds(ageMs) + " before failover" + hadAll;
     }
 
