@@ -332,7 +332,7 @@ class ShellIT {
             terminal.resize(80, 24);
             source.wire((node, api, frame) -> new byte[0]);
             try {
-                terminal.awaitText("Source of prod: no connection");
+                terminal.awaitText("Source of prod: the source has been unreachable");
             } finally {
                 source.honest();
             }
