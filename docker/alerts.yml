@@ -56,6 +56,7 @@ groups:
       - alert: KagamiMirrorRetentionGap
         expr: |
           sum by (job, mirror) (increase(kagami_mirror_retention_gaps_total[15m])) > 0
+          unless sum by (job, mirror) (kagami_mirror_ledger_unacknowledged_entries{kind="RETENTION_GAP"}) == 0
         labels:
           severity: critical
         annotations:
@@ -100,6 +101,7 @@ groups:
       - alert: KagamiRecordsMayBeLost
         expr: |
           time() - max by (job) (kagami_last_incident_timestamp_seconds > 0) < 3600
+          unless sum by (job) (kagami_mirror_ledger_unacknowledged_entries{kind=~"UNCLEAN_ELECTION|LOG_LOST|QUORUM_RECOVERED"}) == 0
         labels:
           severity: critical
         annotations:

@@ -83,14 +83,20 @@ tests:
         eval_time: 70m
         exp_samples: []
 
-  - name: the source is written after a drain
+  - name: an acknowledgement ends the alerts of the ledger, and the source is written after a drain
     interval: 1m
     input_series:
+      - {series: 'kagami_mirror_retention_gaps_total{job="kagami", mirror="m"}', values: 0 1x5}
+      - {series: 'kagami_last_incident_timestamp_seconds{job="kagami"}', values: 0 60x5}
+      - {series: 'kagami_mirror_ledger_unacknowledged_entries{job="kagami", mirror="m", kind="RETENTION_GAP"}', values: 0 1 1 0x3}
+      - {series: 'kagami_mirror_ledger_unacknowledged_entries{job="kagami", kind="LOG_LOST"}', values: 0 1 1 0x3}
       - {series: 'kagami_mirror_source_records_after_drain{job="kagami", mirror="m"}', values: 0 0 0 7x3}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 2m
-        exp_samples: []
+        exp_samples:
+          - {labels: '{alertname="KagamiMirrorRetentionGap"}', value: 1}
+          - {labels: '{alertname="KagamiRecordsMayBeLost"}', value: 1}
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 3m
         exp_samples:

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -23,7 +24,11 @@ import picocli.CommandLine.Spec;
         abbreviateSynopsis = true,
         description = "Show the loss ledger: offset ranges that were truncated or could"
                 + " not be mirrored, their backup files, and the unclean elections and recoveries of this cluster.",
-        footer = {"  kagami ledger --mirror prod", "  kagami ledger --topics 'orders.*' --json"})
+        footer = {
+            "  kagami ledger --mirror prod",
+            "  kagami ledger --mirror prod --acknowledge",
+            "  kagami ledger --topics 'orders.*' --json"
+        })
 final class LedgerCommand implements Callable<Integer> {
     @Option(
             names = "--mirror",
@@ -36,6 +41,11 @@ final class LedgerCommand implements Callable<Integer> {
             paramLabel = "TOPIC",
             description = "Topic names or regexes, comma-separated (default: all).")
     private List<String> topics = new ArrayList<>();
+
+    @Option(
+            names = "--acknowledge",
+            description = "Acknowledge the listed entries. They stay in the ledger, but no longer cause warnings.")
+    private boolean acknowledge;
 
     @Option(names = "--json", description = "Print JSON.")
     private boolean json;
@@ -63,7 +73,32 @@ final class LedgerCommand implements Callable<Integer> {
             if (entries.isEmpty() && mirror != null) {
                 ReceiptAction.requireKnown(wire, mirror);
             }
+            if (acknowledge) {
+                acknowledge(new Ledger(wire), entries);
+            } else {
+                print(entries);
+            }
         }
+        return Shell.DONE;
+    }
+
+    /** The entries are printed even after a failure, because some may be acknowledged by then. */
+    private void acknowledge(Ledger ledger, List<Map<String, Object>> entries) {
+        Map<Boolean, List<Map<String, Object>>> selected = entries.stream()
+                .collect(Collectors.partitioningBy(entry -> mirror == null || mirror.equals(entry.get("mirror"))));
+        int count;
+        try {
+            count = ledger.acknowledge(selected.get(true));
+        } finally {
+            print(entries);
+        }
+        screen.err().println("Acknowledged " + count + (count == 1 ? " entry." : " entries."));
+        if (selected.get(false).stream().anyMatch(entry -> !entry.containsKey(Ledger.ACKNOWLEDGED))) {
+            screen.err().println("To acknowledge the entries of the whole cluster too, leave out --mirror.");
+        }
+    }
+
+    private void print(List<Map<String, Object>> entries) {
         if (json) {
             screen.out().println(Json.write(entries));
         } else if (entries.isEmpty()) {
@@ -75,7 +110,6 @@ final class LedgerCommand implements Callable<Integer> {
         } else {
             LedgerRows.entries(entries).lines().forEach(screen.out()::println);
         }
-        return Shell.DONE;
     }
 
     private Predicate<String> wanted() {

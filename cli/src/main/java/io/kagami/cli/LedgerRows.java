@@ -2,6 +2,7 @@ package io.kagami.cli;
 
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Table;
+import io.kagami.cli.wire.Ledger;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -38,7 +39,7 @@ final class LedgerRows {
                     number(entry.get("firstOffset")),
                     last(entry),
                     number(entry.get("bytes")),
-                    text(entry.get("action")),
+                    text(entry.get("action")) + (entry.containsKey(Ledger.ACKNOWLEDGED) ? " (acknowledged)" : ""),
                     salvaged == null ? "-" : text(salvaged.get("path")),
                     salvaged == null ? "-" : text(salvaged.get("broker")));
         }

@@ -1,6 +1,7 @@
 package io.kagami.cli;
 
 import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Ledger;
 import io.kagami.protocol.Printable;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -29,7 +30,10 @@ final class LedgerView {
         }
         wrap(entry.get("kind")
                 + ("".equals(entry.get("mirror")) ? "" : ", mirror " + entry.get("mirror"))
-                + (entry.get("bytes") instanceof Long bytes && bytes > 0 ? ", " + bytes + " bytes" : ""));
+                + (entry.get("bytes") instanceof Long bytes && bytes > 0 ? ", " + bytes + " bytes" : "")
+                + (entry.containsKey(Ledger.ACKNOWLEDGED)
+                        ? ", acknowledged " + LedgerRows.time(entry.get(Ledger.ACKNOWLEDGED))
+                        : ""));
         screen.out().println();
     }
 

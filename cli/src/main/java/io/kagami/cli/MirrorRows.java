@@ -279,10 +279,12 @@ final class MirrorRows {
             notable(sync, mirror.health())
                     .forEach(note -> remarks.add("sync of " + sync.name() + ": " + oneLine(note)));
         }
-        long losses = mirror.losses().stream().mapToLong(MirrorLoss::entries).sum();
+        long losses =
+                mirror.losses().stream().mapToLong(MirrorLoss::unacknowledged).sum();
         if (losses > 0) {
             String kinds = mirror.losses().stream()
-                    .map(loss -> loss.entries() + " " + loss.kind())
+                    .filter(loss -> loss.unacknowledged() > 0)
+                    .map(loss -> loss.unacknowledged() + " " + loss.kind())
                     .collect(Collectors.joining(", "));
             remarks.add("the loss ledger has entries (" + kinds + "); run "
                     + CommandText.of("kagami ledger --mirror {mirror}", mirror.mirror()));

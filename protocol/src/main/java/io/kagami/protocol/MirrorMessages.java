@@ -254,9 +254,34 @@ public final class MirrorMessages {
     /**
      * @param texts JSON, version 1, one object each
      * @param nextOffset where to go on; -1 at the end
+     * @param states one for each text; empty for receipts, and from a release without acknowledgements
      */
     public record ReadMirrorLedgerResponse(
-            short errorCode, @Nullable String errorMessage, List<String> texts, long nextOffset)
+            short errorCode,
+            @Nullable String errorMessage,
+            List<String> texts,
+            long nextOffset,
+            @Tag(0) List<LedgerEntryState> states)
+            implements ResponseBody {
+        public ReadMirrorLedgerResponse(short errorCode, String errorMessage, List<String> texts, long nextOffset) {
+            this(errorCode, errorMessage, texts, nextOffset, List.of());
+        }
+    }
+
+    /** @param acknowledgedAtMs -1 if the entry is not acknowledged */
+    public record LedgerEntryState(Uuid id, long acknowledgedAtMs) {}
+
+    /**
+     * @param mirror empty for entries that belong to no mirror
+     * @param entryIds from ReadMirrorLedger; those of other mirrors are ignored
+     */
+    public record AcknowledgeMirrorLedgerRequest(String mirror, List<Uuid> entryIds) implements MirrorRequest {
+        public static final int ENTRIES_MAX = 500;
+    }
+
+    /** @param acknowledged the entries that this request has changed */
+    public record AcknowledgeMirrorLedgerResponse(
+            short errorCode, @Nullable String errorMessage, List<LedgerEntryState> acknowledged)
             implements ResponseBody {}
 
     /**
@@ -674,7 +699,15 @@ public final class MirrorMessages {
     public record ReplicaFinding(int broker, boolean differs, long offset, String text) {}
 
     /** Number of entries of one kind in the loss ledger. */
-    public record MirrorLoss(String kind, long entries) {}
+    public record MirrorLoss(String kind, long entries, @Tag(0) long acknowledged) {
+        public MirrorLoss(String kind, long entries) {
+            this(kind, entries, 0);
+        }
+
+        public long unacknowledged() {
+            return Math.max(0, entries - acknowledged);
+        }
+    }
 
     /**
      * One sync: groups or configs.

@@ -1,5 +1,7 @@
 package io.kagami.protocol;
 
+import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerRequest;
+import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
@@ -68,7 +70,8 @@ public enum PrivateApi {
     POLL_NODE_MESSAGES(10021, 0, PollNodeMessagesRequest.class, PollNodeMessagesResponse.class),
     DESCRIBE_MIRROR_OPERATIONS(10022, 0, DescribeMirrorOperationsRequest.class, DescribeMirrorOperationsResponse.class),
     RESTORE_MIRROR_TOPICS(10023, 0, MirrorTopicsRequest.class, MirrorResponse.class),
-    APPLY_CLUSTER_MIRRORS(10024, 0, ApplyClusterMirrorsRequest.class, ApplyClusterMirrorsResponse.class);
+    APPLY_CLUSTER_MIRRORS(10024, 0, ApplyClusterMirrorsRequest.class, ApplyClusterMirrorsResponse.class),
+    ACKNOWLEDGE_MIRROR_LEDGER(10025, 0, AcknowledgeMirrorLedgerRequest.class, AcknowledgeMirrorLedgerResponse.class);
 
     private static final PrivateApi[] VALUES = values();
 

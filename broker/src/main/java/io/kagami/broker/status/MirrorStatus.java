@@ -179,8 +179,8 @@ record MirrorStatus(
             }
         }
         String losses = mirror.losses().stream()
-                .filter(loss -> loss.entries() > 0)
-                .map(loss -> loss.entries() + " " + loss.kind())
+                .filter(loss -> loss.unacknowledged() > 0)
+                .map(loss -> loss.unacknowledged() + " " + loss.kind())
                 .collect(Collectors.joining(", "));
         if (!losses.isEmpty()) {
             notes.add("The loss ledger has entries (" + losses + "). Run "

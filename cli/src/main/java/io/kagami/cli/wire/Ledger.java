@@ -1,16 +1,31 @@
 package io.kagami.cli.wire;
 
+import static io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerRequest.ENTRIES_MAX;
+
 import io.kagami.protocol.JsonText;
+import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerRequest;
+import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerResponse;
+import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.PrivateApi;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.apache.kafka.common.Uuid;
 
 /** Reads the loss ledger of a cluster, piece by piece. */
 public final class Ledger {
+    /** The members that an entry has in addition to the stored ones. Only an acknowledged entry has the time. */
+    public static final String ID = "id";
+
+    public static final String ACKNOWLEDGED = "acknowledgedAtMs";
+
     private final Wire wire;
 
     public Ledger(Wire wire) {
@@ -27,6 +42,47 @@ public final class Ledger {
         read(true, mirror, topics, each);
     }
 
+    /** Acknowledges exactly these results of {@link #entries}, updates them, and returns how many have changed. */
+    public int acknowledge(List<Map<String, Object>> entries) {
+        Map<Uuid, Map<String, Object>> byId = new HashMap<>();
+        Map<String, List<Uuid>> byMirror = new TreeMap<>();
+        for (Map<String, Object> entry : entries) {
+            if (!(entry.get(ID) instanceof String text)) {
+                throw new Refused("The broker at " + wire.address()
+                        + " does not support acknowledgements. Upgrade all nodes first.");
+            }
+            if (!entry.containsKey(ACKNOWLEDGED)) {
+                Uuid id = Uuid.fromString(text);
+                byId.put(id, entry);
+                byMirror.computeIfAbsent(String.valueOf(entry.get("mirror")), mirror -> new ArrayList<>())
+                        .add(id);
+            }
+        }
+        List<LedgerEntryState> changed = new ArrayList<>();
+        byMirror.forEach((mirror, ids) -> {
+            for (int from = 0; from < ids.size(); from += ENTRIES_MAX) {
+                var request = new AcknowledgeMirrorLedgerRequest(
+                        mirror, ids.subList(from, Math.min(ids.size(), from + ENTRIES_MAX)));
+                var response = wire.mirrors(
+                        PrivateApi.ACKNOWLEDGE_MIRROR_LEDGER, request, AcknowledgeMirrorLedgerResponse.class);
+                wire.check(
+                        response.errorCode(),
+                        response.errorMessage(),
+                        "The acknowledgement failed after " + changed.size() + " entries");
+                changed.addAll(response.acknowledged());
+            }
+        });
+        changed.forEach(state -> addState(byId.get(state.id()), state));
+        return changed.size();
+    }
+
+    private static void addState(Map<String, Object> entry, LedgerEntryState state) {
+        entry.put(ID, state.id().toString());
+        if (state.acknowledgedAtMs() >= 0) {
+            entry.put(ACKNOWLEDGED, state.acknowledgedAtMs());
+        }
+    }
+
     private void read(boolean receipts, String mirror, Predicate<String> topics, Consumer<Map<String, Object>> each) {
         long from = 0;
         while (from >= 0) {
@@ -35,8 +91,12 @@ public final class Ledger {
                     new ReadMirrorLedgerRequest(receipts, mirror, List.of(), from),
                     ReadMirrorLedgerResponse.class);
             wire.check(answer.errorCode(), answer.errorMessage(), "Cannot read the ledger");
-            for (String text : answer.texts()) {
-                Map<String, Object> record = parse(text);
+            for (int i = 0; i < answer.texts().size(); i++) {
+                Map<String, Object> record =
+                        new LinkedHashMap<>(parse(answer.texts().get(i)));
+                if (i < answer.states().size()) {
+                    addState(record, answer.states().get(i));
+                }
                 if (topics.test(String.valueOf(record.get("topic")))) {
                     each.accept(record);
                 }

@@ -12,6 +12,7 @@ import io.kagami.it.support.security.ClientProperties;
 import io.kagami.it.support.security.SecuredClients;
 import io.kagami.it.support.security.SecuredKagami;
 import io.kagami.it.support.security.TestAcls;
+import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
@@ -80,7 +81,7 @@ class AccessControlIT {
         "DELETE,DELETE_CLUSTER_MIRROR DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER CHECK_CLUSTER_MIRROR DESCRIBE_MIRROR_OPERATIONS",
         "DESCRIBE,DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER CHECK_CLUSTER_MIRROR DESCRIBE_MIRROR_OPERATIONS",
         "ALTER_CONFIGS,ALTER_CLUSTER_MIRROR",
-        "ALTER,.*_MIRROR_TOPICS VERIFY_MIRROR_RECORDS DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER CHECK_CLUSTER_MIRROR DESCRIBE_MIRROR_OPERATIONS"
+        "ALTER,.*_MIRROR_TOPICS ACKNOWLEDGE_MIRROR_LEDGER VERIFY_MIRROR_RECORDS DESCRIBE_CLUSTER_MIRRORS READ_MIRROR_LEDGER CHECK_CLUSTER_MIRROR DESCRIBE_MIRROR_OPERATIONS"
     })
     void eachMirrorRequestNeedsItsRight(String operation, String allowed) throws Exception {
         acls("--add --mirror " + operation + " --allow-principal User:" + operation + " --operation " + operation)
@@ -119,6 +120,7 @@ class AccessControlIT {
                     case DESCRIBE_CLUSTER_MIRRORS -> new DescribeClusterMirrorsRequest(List.of(mirror));
                     case DESCRIBE_MIRROR_OPERATIONS -> new DescribeMirrorOperationsRequest(mirror, null);
                     case READ_MIRROR_LEDGER -> new ReadMirrorLedgerRequest(false, mirror, List.of(), 0);
+                    case ACKNOWLEDGE_MIRROR_LEDGER -> new AcknowledgeMirrorLedgerRequest(mirror, List.of());
                     case READ_MIRROR_STATES -> new ReadMirrorStatesRequest(mirror, List.of());
                     case WRITE_MIRROR_STATES -> new WriteMirrorStatesRequest(mirror, List.of());
                     case READ_MIRROR_OFFSETS -> new ReadMirrorOffsetsRequest("source", List.of());

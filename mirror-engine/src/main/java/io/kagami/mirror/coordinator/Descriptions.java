@@ -18,7 +18,6 @@ import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
-import io.kagami.protocol.MirrorMessages.MirrorLoss;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
@@ -81,9 +80,7 @@ final class Descriptions {
                 topics,
                 syncs,
                 mirror.options().retry().maxAttempts(),
-                mirror.ledger().countAll(mirror.name()).entrySet().stream()
-                        .map(kind -> new MirrorLoss(kind.getKey(), kind.getValue()))
-                        .toList(),
+                mirror.ledger().losses(mirror.name()),
                 null,
                 health);
     }

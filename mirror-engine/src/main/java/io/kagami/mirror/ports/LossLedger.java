@@ -2,6 +2,8 @@ package io.kagami.mirror.ports;
 
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Receipt;
+import io.kagami.protocol.MirrorMessages.MirrorLoss;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -24,11 +26,29 @@ public interface LossLedger {
     /** Number of entries for losses on the destination itself, such as unclean elections, by the name of their kind. Never blocks. */
     Map<String, Long> countIncidents(String mirror);
 
-    /** Both counts together, ordered by the name of the kind. */
-    default SortedMap<String, Long> countAll(String mirror) {
+    /** Number of acknowledged entries, by the name of their kind. Never blocks. */
+    default Map<String, Long> countAcknowledged(String mirror) {
+        return Map.of();
+    }
+
+    /** All counts together, ordered by the name of the kind. */
+    default List<MirrorLoss> losses(String mirror) {
         SortedMap<String, Long> all = new TreeMap<>(countIncidents(mirror));
         count(mirror).forEach((kind, entries) -> all.put(kind.name(), entries));
-        return all;
+        Map<String, Long> acknowledged = countAcknowledged(mirror);
+        return all.entrySet().stream()
+                .map(kind ->
+                        new MirrorLoss(kind.getKey(), kind.getValue(), acknowledged.getOrDefault(kind.getKey(), 0L)))
+                .toList();
+    }
+
+    /** Number of unacknowledged entries of all kinds that have any. */
+    default SortedMap<String, Long> countAll(String mirror) {
+        SortedMap<String, Long> open = new TreeMap<>();
+        losses(mirror).stream()
+                .filter(loss -> loss.unacknowledged() > 0)
+                .forEach(loss -> open.put(loss.kind(), loss.unacknowledged()));
+        return open;
     }
 
     /** Brings {@link #count} up to date, if the ledger is on another node. */

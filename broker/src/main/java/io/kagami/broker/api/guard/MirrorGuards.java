@@ -108,4 +108,9 @@ public final class MirrorGuards {
                         Errors.CLUSTER_AUTHORIZATION_FAILED,
                         "Reading the whole ledger needs DESCRIBE on every mirror; name one mirror instead.");
     }
+
+    /** The entries that belong to no mirror concern the whole cluster. */
+    public static CompletionStage<ApiMessage> acknowledge(Call call) {
+        return (call.body(MirrorRequest.class).mirror().isEmpty() ? Guard.cluster(ALTER) : onMirror(ALTER)).check(call);
+    }
 }

@@ -17,6 +17,7 @@ import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.ErrorResponses;
 import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.Body;
@@ -136,6 +137,11 @@ public final class CommandTable {
                         MirrorGuards::readLedger,
                         NOT_AUDITED,
                         withAccess(ReadMirrorLedgerRequest.class, to.ledger::read));
+            case ACKNOWLEDGE_MIRROR_LEDGER ->
+                new Command(
+                        MirrorGuards::acknowledge,
+                        "mirror.acknowledge",
+                        on(AcknowledgeMirrorLedgerRequest.class, to.ledger::acknowledge));
             case READ_MIRROR_STATES -> interBroker(NOT_AUDITED, on(ReadMirrorStatesRequest.class, to.states::read));
             case WRITE_MIRROR_STATES ->
                 interBroker("mirror.write-states", on(WriteMirrorStatesRequest.class, to.states::write));

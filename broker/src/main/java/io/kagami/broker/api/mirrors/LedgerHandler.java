@@ -2,27 +2,30 @@ package io.kagami.broker.api.mirrors;
 
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.mirror.IncidentEntries;
+import io.kagami.broker.core.mirror.LedgerIds;
 import io.kagami.broker.core.security.Access;
 import io.kagami.broker.mirror.ledger.LedgerCalls;
 import io.kagami.broker.mirror.ledger.LedgerStore;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerRequest;
+import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.acl.AclResource;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * ReadMirrorLedger 0: one bounded page of the ledger per response. A mirror that was deleted keeps its entries, so a name that is not known is
+ * ReadMirrorLedger, with one bounded page per response, and AcknowledgeMirrorLedger. A mirror that was deleted keeps its entries, so a name that is not known is
  * no error.
  */
 public final class LedgerHandler {
@@ -44,33 +47,52 @@ public final class LedgerHandler {
         Set<String> topics = new HashSet<>(request.topics());
         if (!request.receipts() && request.fromOffset() >= IncidentEntries.FIRST_OFFSET) {
             IncidentEntries.Page page = IncidentEntries.page(cluster.image().incidents(), request.fromOffset());
-            return CompletableFuture.completedFuture(new ReadMirrorLedgerResponse(
-                    (short) 0,
-                    null,
-                    page.entries().stream()
-                            .filter(entry -> shows(entry, request.mirror(), access)
-                                    && (topics.isEmpty()
-                                            || topics.contains(entry.at().topic())))
-                            .map(IncidentEntries.Entry::json)
-                            .toList(),
-                    page.nextOffset()));
+            List<IncidentEntries.Entry> shown = page.entries().stream()
+                    .filter(entry -> shows(entry, request.mirror(), access)
+                            && (topics.isEmpty() || topics.contains(entry.at().topic())))
+                    .toList();
+            return respond(
+                    shown.stream().map(IncidentEntries.Entry::json).toList(),
+                    shown.stream().map(IncidentEntries.Entry::id).toList(),
+                    page.nextOffset());
         }
         boolean incidentsFollow =
                 !request.receipts() && !cluster.image().incidents().all().isEmpty();
         return ledger.read(request.fromOffset(), request.receipts())
-                .thenApply(page -> new ReadMirrorLedgerResponse(
-                        (short) 0,
-                        null,
-                        page.lines().stream()
-                                .filter(line -> (request.mirror() == null
-                                                || request.mirror().equals(line.mirror()))
-                                        && access.allows(
-                                                AclOperation.DESCRIBE, AclResource.CLUSTER_MIRROR, line.mirror())
-                                        && (topics.isEmpty() || topics.contains(line.topic())))
-                                .map(LedgerCalls.Line::text)
-                                .toList(),
-                        page.nextOffset() < 0 && incidentsFollow ? IncidentEntries.FIRST_OFFSET : page.nextOffset()))
+                .thenCompose(page -> {
+                    List<String> texts = page.lines().stream()
+                            .filter(line -> (request.mirror() == null
+                                            || request.mirror().equals(line.mirror()))
+                                    && access.allows(AclOperation.DESCRIBE, AclResource.CLUSTER_MIRROR, line.mirror())
+                                    && (topics.isEmpty() || topics.contains(line.topic())))
+                            .map(LedgerCalls.Line::text)
+                            .toList();
+                    return respond(
+                            texts,
+                            request.receipts()
+                                    ? List.of()
+                                    : texts.stream().map(LedgerIds::hash).toList(),
+                            page.nextOffset() < 0 && incidentsFollow
+                                    ? IncidentEntries.FIRST_OFFSET
+                                    : page.nextOffset());
+                })
                 .exceptionally(failure -> unreadable(Causes.of(failure)));
+    }
+
+    private CompletionStage<ReadMirrorLedgerResponse> respond(List<String> texts, List<Uuid> ids, long nextOffset) {
+        return ledger.states(ids)
+                .thenApply(states -> new ReadMirrorLedgerResponse((short) 0, null, texts, nextOffset, states));
+    }
+
+    CompletionStage<AcknowledgeMirrorLedgerResponse> acknowledge(AcknowledgeMirrorLedgerRequest request) {
+        if (request.entryIds().size() > AcknowledgeMirrorLedgerRequest.ENTRIES_MAX) {
+            throw new Refused(
+                    Errors.INVALID_REQUEST.code(),
+                    "The request names more than " + AcknowledgeMirrorLedgerRequest.ENTRIES_MAX
+                            + " entries. Split it into several.");
+        }
+        return ledger.acknowledge(request.mirror(), request.entryIds())
+                .thenApply(changed -> new AcknowledgeMirrorLedgerResponse((short) 0, null, changed));
     }
 
     /** An entry about the cluster or an internal topic belongs to the ledger of every existing mirror. */

@@ -6,6 +6,7 @@ import io.kagami.broker.net.Session;
 import io.kagami.mirror.MirrorKey;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
@@ -153,6 +154,15 @@ public final class MirrorAudit implements Handler {
             return plan.configs().isEmpty()
                     ? List.of()
                     : List.of(configChange(plan.mirror(), response.errorCode(), plan.configs().keySet().stream()));
+        }
+        if (response instanceof AcknowledgeMirrorLedgerResponse done) {
+            Map<String, Object> details = result(request.mirror(), done.errorCode());
+            details.put(
+                    "entries",
+                    done.acknowledged().stream()
+                            .map(entry -> entry.id().toString())
+                            .toList());
+            return List.of(details);
         }
         if (request instanceof CreateClusterMirrorRequest create) {
             return List.of(configChange(create.mirror(), response.errorCode(), create.configs().keySet().stream()));

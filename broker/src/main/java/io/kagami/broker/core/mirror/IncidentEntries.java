@@ -29,6 +29,12 @@ public final class IncidentEntries {
             return at.topic().isEmpty() || OwnTopics.contains(at.topic());
         }
 
+        /** Includes the time, because a recovered quorum can reuse a number. */
+        public Uuid id() {
+            return LedgerIds.hash(
+                    incident.number() + "/" + incident.timeMs() + "/" + at.topicId() + "/" + at.partition());
+        }
+
         public String json() {
             return LedgerJson.write(incident, at, action());
         }
@@ -70,10 +76,13 @@ public final class IncidentEntries {
     /** The number of entries by mirror and kind. Entries that belong to no mirror count under the empty name. */
     public static Map<String, Map<String, Long>> counts(Incidents incidents) {
         Map<String, Map<String, Long>> counts = new TreeMap<>();
-        incidents.all().stream().flatMap(IncidentEntries::of).forEach(entry -> counts.computeIfAbsent(
-                        entry.at().mirror(), mirror -> new TreeMap<>())
+        all(incidents).forEach(entry -> counts.computeIfAbsent(entry.at().mirror(), mirror -> new TreeMap<>())
                 .merge(entry.incident().kind().name(), 1L, Long::sum));
         return counts;
+    }
+
+    public static Stream<Entry> all(Incidents incidents) {
+        return incidents.all().stream().flatMap(IncidentEntries::of);
     }
 
     private static Stream<Entry> of(Incident incident) {

@@ -1,9 +1,11 @@
 package io.kagami.broker.mirror.ledger;
 
 import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.Uuid;
 
 /** What brokers ask of the leader of {@code __mirror_ledger}. An entry is refused unless its sender leads the entry's partition. */
 public interface LedgerCalls {
@@ -13,6 +15,11 @@ public interface LedgerCalls {
     /** @param nextOffset where the next page begins, or -1 at the end */
     record Page(List<Line> lines, long nextOffset) {}
 
+    /** @param acknowledged by the name of the kind; unlike {@code entries}, it includes incidents */
+    record Counts(Map<LedgerEntry.Kind, Long> entries, Map<String, Long> acknowledged) {
+        static final Counts NONE = new Counts(Map.of(), Map.of());
+    }
+
     /** Completes with the JSON of the first entry that has this identity. */
     CompletionStage<String> addEntry(int sender, LedgerEntry entry);
 
@@ -21,7 +28,12 @@ public interface LedgerCalls {
     /** Completes with the JSON of the stop's first receipt. */
     CompletionStage<String> addReceipt(String json);
 
-    CompletionStage<Map<LedgerEntry.Kind, Long>> count(String mirror);
+    CompletionStage<Counts> count(String mirror);
+
+    /** Completes with the entries that were the mirror's and not acknowledged yet. */
+    CompletionStage<List<LedgerEntryState>> acknowledge(String mirror, List<Uuid> entryIds);
+
+    CompletionStage<List<LedgerEntryState>> states(List<Uuid> entryIds);
 
     /** Reads one bounded chunk of the log. */
     CompletionStage<Page> read(long fromOffset, boolean receipts);

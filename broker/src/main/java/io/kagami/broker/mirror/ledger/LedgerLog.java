@@ -1,10 +1,17 @@
 package io.kagami.broker.mirror.ledger;
 
+import static io.kagami.broker.core.mirror.LedgerIds.hash;
+
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.InternalTopic;
+import io.kagami.broker.core.cluster.Incidents;
 import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.mirror.IncidentEntries;
 import io.kagami.broker.core.mirror.LedgerJson;
 import io.kagami.broker.core.mirror.StoreRow;
+import io.kagami.broker.mirror.ledger.Acknowledgements.Acknowledgement;
+import io.kagami.broker.mirror.ledger.Acknowledgements.Subject;
+import io.kagami.broker.mirror.ledger.LedgerCalls.Counts;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Line;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Page;
 import io.kagami.broker.mirror.shard.GroupCommit;
@@ -19,19 +26,21 @@ import io.kagami.log.StorageFault;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.protocol.Printable;
+import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.LongConsumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -47,6 +56,15 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     private final InternalTopic topic;
     private final LedgerMeters meters;
     private final LedShards<Adds, Index> shards;
+    private final InstantSource clock;
+
+    /** The entries that the metadata adds, by ID. */
+    private volatile Map<Uuid, Subject> incidentEntries = Map.of();
+
+    /** The index that was published last. */
+    private volatile Index published = new Index();
+
+    private record Stored(long offset, Uuid entryIdOrNull) {}
 
     private record Counted(String mirror, LedgerEntry.Kind kind) {}
 
@@ -56,6 +74,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     LedgerLog(ShardContext node, InternalTopic topic, MeterRegistry registry) {
         this.cluster = node.cluster();
         this.topic = topic;
+        this.clock = node.clock();
         // A single node also reports its incidents while no ledger exists, because no other node can count them twice.
         this.meters = new LedgerMeters(
                 registry,
@@ -73,17 +92,40 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         shards.follow();
         meters.follow();
         incidents.forEach((mirror, kinds) -> kinds.forEach((kind, number) -> meters.publish(mirror, kind, number)));
+        publishUnacknowledged();
+    }
+
+    void onIncidents(Incidents incidents) {
+        Map<Uuid, Subject> byId = new HashMap<>();
+        IncidentEntries.all(incidents)
+                .forEach(entry -> byId.put(
+                        entry.id(),
+                        new Subject(entry.at().mirror(), entry.incident().kind().name())));
+        incidentEntries = byId;
+    }
+
+    private synchronized void publishUnacknowledged() {
+        Index index = published;
+        Map<Uuid, Subject> incidents = incidentEntries;
+        Map<Subject, Long> open = new HashMap<>();
+        index.numbers.forEach(
+                (key, number) -> open.put(new Subject(key.mirror(), key.kind().name()), number));
+        incidents.values().forEach(subject -> open.merge(subject, 1L, Long::sum));
+        index.acknowledgements.counts(incidents).forEach((subject, number) -> open.merge(subject, -number, Long::sum));
+        meters.publishUnacknowledged(open);
     }
 
     /** Where each identity is; on the loop of the log. */
     private final class Index implements GroupCommit.Contents<Adds> {
-        private Map<Uuid, Long> offsets = new LinkedHashMap<>();
+        private Map<Uuid, Stored> offsets = new LinkedHashMap<>();
+        private volatile Acknowledgements acknowledgements = new Acknowledgements();
         private Map<Counted, Long> counts = new HashMap<>();
         /** Number of entries by mirror and kind; any thread. */
         private volatile Map<Counted, Long> numbers = Map.of();
 
         @Override
         public void clear() {
+            acknowledgements = new Acknowledgements();
             offsets = new LinkedHashMap<>();
             counts = new HashMap<>();
         }
@@ -91,33 +133,42 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         @Override
         public void replay(long offset, byte[] key, byte[] value) {
             String identity = new String(key, StandardCharsets.UTF_8);
-            if (value != null) {
-                LedgerEntry entryOrNull = LedgerJson.isReceipt(identity)
-                        ? null
-                        : LedgerJson.readEntry(new String(value, StandardCharsets.UTF_8));
-                apply(offset, new Added(identity, entryOrNull));
+            if (value == null) {
+                Acknowledgement.ofKey(identity).ifPresent(acknowledgements::apply);
+            } else if (LedgerJson.isReceipt(identity)) {
+                apply(offset, new Added(identity, null, null));
+            } else {
+                String text = new String(value, StandardCharsets.UTF_8);
+                apply(offset, new Added(identity, LedgerJson.readEntry(text), hash(text)));
             }
         }
 
         private void apply(long offset, Added added) {
             LedgerEntry entry = added.entryOrNull();
             if (entry != null && entry.kind() == LedgerEntry.Kind.CUT_CALLED_OFF) {
-                offsets.remove(hash(added.identity()));
+                Stored withdrawn = offsets.remove(hash(added.identity()));
+                if (withdrawn != null) {
+                    acknowledgements.onWithdrawn(withdrawn.entryIdOrNull());
+                }
                 counts.computeIfPresent(
                         new Counted(entry.mirror(), LedgerJson.kind(added.identity())),
                         (counted, number) -> number == 1 ? null : number - 1);
-            } else if (remember(hash(added.identity()), offset) && entry != null) {
+            } else if (remember(hash(added.identity()), new Stored(offset, added.entryIdOrNull())) && entry != null) {
+                acknowledgements.onEntry(
+                        added.entryIdOrNull(),
+                        new Subject(entry.mirror(), entry.kind().name()));
                 counts.merge(new Counted(entry.mirror(), entry.kind()), 1L, Long::sum);
             }
         }
 
         /** False when it was known. */
-        private boolean remember(Uuid hash, long offset) {
-            if (offsets.putIfAbsent(hash, offset) != null) {
+        private boolean remember(Uuid hash, Stored stored) {
+            if (offsets.putIfAbsent(hash, stored) != null) {
                 return false;
             }
             if (offsets.size() > IDENTITIES_MAX) {
-                offsets.remove(offsets.keySet().iterator().next());
+                acknowledgements.forget(
+                        offsets.remove(offsets.keySet().iterator().next()).entryIdOrNull());
             }
             return true;
         }
@@ -130,6 +181,8 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         private void publish() {
             numbers = Map.copyOf(counts);
             counts.forEach((tags, number) -> meters.publish(tags.mirror(), tags.kind(), number));
+            published = this;
+            publishUnacknowledged();
         }
 
         @Override
@@ -139,7 +192,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     }
 
     /** A record of the ledger; a receipt has no entry. */
-    private record Added(String identity, LedgerEntry entryOrNull) {}
+    private record Added(String identity, LedgerEntry entryOrNull, Uuid entryIdOrNull) {}
 
     /** Entries that become durable together. */
     private static final class Adds implements GroupCommit.Batch {
@@ -148,7 +201,9 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         private final Map<String, Optional<String>> texts = new HashMap<>();
 
         private final List<StoreRow> rows = new ArrayList<>();
-        private final List<Added> added = new ArrayList<>();
+
+        /** For each row, what applies it at its offset. */
+        private final List<LongConsumer> changes = new ArrayList<>();
 
         private long bytes;
 
@@ -171,17 +226,26 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
             return null;
         }
 
+        void acknowledge(Acknowledgement done) {
+            byte[] key = done.key().getBytes(StandardCharsets.UTF_8);
+            rows.add(new StoreRow(key, null));
+            changes.add(offset -> index.acknowledgements.apply(done));
+            bytes += key.length;
+        }
+
         private Optional<Known> known(String identity) {
             Optional<String> text = texts.get(identity);
             return text != null
                     ? text.map(there -> new Known(-1, there))
-                    : Optional.ofNullable(index.offsets.get(hash(identity))).map(offset -> new Known(offset, null));
+                    : Optional.ofNullable(index.offsets.get(hash(identity)))
+                            .map(stored -> new Known(stored.offset(), null));
         }
 
         private void write(String identity, String text, LedgerEntry entryOrNull, Optional<String> counts) {
             texts.put(identity, counts);
             rows.add(new StoreRow(identity.getBytes(StandardCharsets.UTF_8), text.getBytes(StandardCharsets.UTF_8)));
-            added.add(new Added(identity, entryOrNull));
+            Added added = new Added(identity, entryOrNull, entryOrNull == null ? null : hash(text));
+            changes.add(offset -> index.apply(offset, added));
             bytes += text.length();
         }
 
@@ -198,16 +262,11 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         @Override
         public void apply(long baseOffset) {
             long offset = baseOffset;
-            for (Added one : added) {
-                index.apply(offset++, one);
+            for (LongConsumer change : changes) {
+                change.accept(offset++);
             }
             index.publish();
         }
-    }
-
-    private static Uuid hash(String identity) {
-        String sha = Printable.digest(identity);
-        return new Uuid(HexFormat.fromHexDigitsToLong(sha, 0, 16), HexFormat.fromHexDigitsToLong(sha, 16, 32));
     }
 
     @Override
@@ -255,7 +314,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Map<LedgerEntry.Kind, Long>> count(String mirror) {
+    public CompletionStage<Counts> count(String mirror) {
         return loaded().thenApply(shard -> {
             Map<LedgerEntry.Kind, Long> found = new EnumMap<>(LedgerEntry.Kind.class);
             shard.contents().numbers.forEach((key, number) -> {
@@ -263,8 +322,34 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
                     found.put(key.kind(), number);
                 }
             });
-            return found;
+            Map<String, Long> acknowledged = new TreeMap<>();
+            shard.contents().acknowledgements.counts(incidentEntries).forEach((subject, number) -> {
+                if (subject.mirror().equals(mirror)) {
+                    acknowledged.put(subject.kind(), number);
+                }
+            });
+            return new Counts(found, acknowledged);
         });
+    }
+
+    @Override
+    public CompletionStage<List<LedgerEntryState>> acknowledge(String mirror, List<Uuid> entryIds) {
+        long nowMs = clock.millis();
+        return shards.get(0).submit(adds -> {
+            List<Uuid> open = entryIds.stream()
+                    .distinct()
+                    .filter(id -> adds.index.acknowledgements.isOpen(mirror, id, incidentEntries))
+                    .toList();
+            open.forEach(id -> adds.acknowledge(new Acknowledgement(id, nowMs)));
+            return open.stream().map(id -> new LedgerEntryState(id, nowMs)).toList();
+        });
+    }
+
+    @Override
+    public CompletionStage<List<LedgerEntryState>> states(List<Uuid> entryIds) {
+        return readable().thenApply(shard -> entryIds.stream()
+                .map(shard.contents().acknowledgements::state)
+                .toList());
     }
 
     private static String textAt(Partition partition, Known found) {
@@ -282,15 +367,18 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         return text[0];
     }
 
-    /** A log with one replica can be read even if it takes no writes, as when its disk is full. */
     @Override
     public CompletionStage<Page> read(long fromOffset, boolean receipts) {
+        return readable().thenApply(shard -> page(shard.partition(), fromOffset, receipts));
+    }
+
+    /** A log with one replica can be read even if it takes no writes, as when its disk is full. */
+    private CompletionStage<Shard<Adds, Index>> readable() {
         Shard<Adds, Index> led = shards.get(0);
         boolean onlyReplica = topic.image()
                 .filter(ledger -> ledger.partition(0).replicas().size() <= 1)
                 .isPresent();
-        return (onlyReplica ? CompletableFuture.completedFuture(led) : loaded())
-                .thenApply(shard -> page(shard.partition(), fromOffset, receipts));
+        return onlyReplica ? CompletableFuture.completedFuture(led) : loaded();
     }
 
     private static Page page(Partition partition, long fromOffset, boolean receipts) {

@@ -1,9 +1,13 @@
 package io.kagami.broker.mirror.ledger;
 
+import io.kagami.broker.mirror.ledger.Acknowledgements.Subject;
 import io.kagami.mirror.core.LedgerEntry;
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
@@ -11,7 +15,9 @@ import java.util.function.BooleanSupplier;
 final class LedgerMeters {
     private final MeterRegistry registry;
     private final BooleanSupplier leading;
-    private final Set<Counter> counters = new HashSet<>();
+    private final Set<Meter> meters = new HashSet<>();
+    private final Set<Subject> gauged = new HashSet<>();
+    private volatile Map<Subject, Long> unacknowledged = Map.of();
 
     LedgerMeters(MeterRegistry registry, BooleanSupplier leading) {
         this.registry = registry;
@@ -26,16 +32,32 @@ final class LedgerMeters {
     synchronized void publish(String mirror, String kind, long entries) {
         if (leading.getAsBoolean()) {
             Counter counter = registry.counter("kagami.mirror.ledger.entries", "mirror", mirror, "kind", kind);
-            counters.add(counter);
+            meters.add(counter);
             counter.increment(Math.max(0, (double) entries - counter.count()));
         }
     }
 
-    /** Removes the counters if this broker no longer leads the ledger. */
+    synchronized void publishUnacknowledged(Map<Subject, Long> entries) {
+        unacknowledged = entries;
+        if (leading.getAsBoolean()) {
+            for (Subject subject : entries.keySet()) {
+                if (gauged.add(subject)) {
+                    meters.add(Gauge.builder(
+                                    "kagami.mirror.ledger.unacknowledged.entries",
+                                    () -> unacknowledged.getOrDefault(subject, 0L))
+                            .tags("mirror", subject.mirror(), "kind", subject.kind())
+                            .register(registry));
+                }
+            }
+        }
+    }
+
+    /** Removes the meters if this broker no longer leads the ledger. */
     synchronized void follow() {
         if (!leading.getAsBoolean()) {
-            counters.forEach(registry::remove);
-            counters.clear();
+            meters.forEach(registry::remove);
+            meters.clear();
+            gauged.clear();
         }
     }
 }

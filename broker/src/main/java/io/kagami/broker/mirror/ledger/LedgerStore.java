@@ -4,12 +4,14 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.core.mirror.IncidentEntries;
 import io.kagami.broker.core.mirror.LedgerJson;
+import io.kagami.broker.mirror.ledger.LedgerCalls.Counts;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Page;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.shard.ShardRouter;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.ports.LossLedger;
+import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.kagami.protocol.platform.Tasks;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
@@ -19,6 +21,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import org.apache.kafka.common.Uuid;
 
 /** The loss ledger as this broker uses it, wherever the leader of {@code __mirror_ledger} is. Thread-safe. */
 public final class LedgerStore implements LossLedger, AutoCloseable {
@@ -31,7 +34,7 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
     private final IncidentDating dating;
     private final ShardRouter<LedgerCalls> router;
     /** By mirror, as of the last {@link #refreshCount}. */
-    private final Map<String, Map<LedgerEntry.Kind, Long>> counts = new ConcurrentHashMap<>();
+    private final Map<String, Counts> counts = new ConcurrentHashMap<>();
 
     /** The entries that the metadata adds, by mirror and kind. */
     private volatile Map<String, Map<String, Long>> incidents = Map.of();
@@ -49,6 +52,7 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
         cluster.listen((before, after) -> {
             if (!before.incidents().equals(after.incidents())) {
                 incidents = IncidentEntries.counts(after.incidents());
+                local.onIncidents(after.incidents());
             }
             local.follow(incidents);
             dating.follow();
@@ -77,7 +81,12 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
 
     @Override
     public Map<LedgerEntry.Kind, Long> count(String mirror) {
-        return counts.getOrDefault(mirror, Map.of());
+        return counts.getOrDefault(mirror, Counts.NONE).entries();
+    }
+
+    @Override
+    public Map<String, Long> countAcknowledged(String mirror) {
+        return counts.getOrDefault(mirror, Counts.NONE).acknowledged();
     }
 
     @Override
@@ -102,6 +111,19 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
         return topic.partitions() == 0
                 ? CompletableFuture.completedFuture(new Page(List.of(), -1))
                 : router.call(0, ledger -> ledger.read(fromOffset, receipts));
+    }
+
+    public CompletionStage<List<LedgerEntryState>> states(List<Uuid> entryIds) {
+        return topic.partitions() == 0 || entryIds.isEmpty()
+                ? CompletableFuture.completedFuture(entryIds.stream()
+                        .map(id -> new LedgerEntryState(id, -1))
+                        .toList())
+                : router.call(0, ledger -> ledger.states(entryIds));
+    }
+
+    /** See {@link LedgerCalls#acknowledge}. */
+    public CompletionStage<List<LedgerEntryState>> acknowledge(String mirror, List<Uuid> entryIds) {
+        return write(ledger -> ledger.acknowledge(mirror, entryIds));
     }
 
     /** Before the partitions close. What is being written still ends. */
