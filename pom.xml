@@ -103,7 +103,7 @@
     <module.jvm></module.jvm>
     <!-- test JVMs per module; each takes seconds to warm up, so only modules that hold up the build use more -->
     <forkCount>1</forkCount>
-    <!-- the JUnit tag that the quick tier leaves out; see docs/testing.md -->
+    <!-- the JUnit tag that the quick tier leaves out; see docs/internals/testing.md -->
     <test.excluded.tags>full</test.excluded.tags>
   </properties>
 

@@ -34,6 +34,15 @@ config:
   default.replication.factor: 3
   min.insync.replicas: 2
 
+# A Job applies these mirrors after each installation, upgrade and rollback.
+mirrors:
+  # The text of a file for kagami mirrors apply: --set-file mirrors.file=mirrors.yaml
+  file: ""
+  # A Secret with the passwords and stores of the sources. The Job has it in /run/kagami/sources.
+  secretName: ""
+  # Environment variables of the Job, for ${env:NAME}.
+  env: []
+
 storage:
   size: 100Gi
   # Empty selects the default StorageClass.

@@ -9,7 +9,7 @@ data:
   {{ $name }}-{{ $id }}.properties: |
     {{- include "kagami.properties" (list $ $id) | trimPrefix "\n" | nindent 4 }}
   {{- end }}
-  # For kubectl exec: kagami mirrors --command-config /run/kagami/config/admin.properties
+  # For kubectl exec: kagami mirrors list --command-config /run/kagami/config/admin.properties
   admin.properties: |
     bootstrap.servers={{ range $id := until 3 }}{{ if $id }},{{ end }}{{ $name }}-{{ $id }}.{{ include "kagami.domain" $ }}:{{ int $.Values.ports.client }}{{ end }}
     {{- if not .Values.plaintext }}

@@ -1,7 +1,9 @@
 package io.kagami.cli;
 
+import io.kagami.cli.manifest.ManifestWriter;
 import io.kagami.cli.view.MirrorSummary;
 import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.StoredMirrors;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.Printable;
@@ -42,6 +44,9 @@ final class DescribeAction extends MirrorAction {
     @Option(names = "--failed", description = "Show only FAILED partitions, with retries and error.")
     private boolean failed;
 
+    @Option(names = "--yaml", description = "Print the configs as a file for apply.")
+    private boolean yaml;
+
     @Mixin
     private WatchOption watch;
 
@@ -52,6 +57,9 @@ final class DescribeAction extends MirrorAction {
     @Override
     int run() {
         List<String> names = Stream.ofNullable(mirror).toList();
+        if (yaml) {
+            return printManifest(names);
+        }
         if (watch.isSet()) {
             require(!byPartition, "--watch and --by-partition cannot be used together");
             watch.prepare(this, names, selection, failed).run();
@@ -68,6 +76,18 @@ final class DescribeAction extends MirrorAction {
                 printTopics(mirrors, shown);
                 mirrors.forEach(this::printRemarks);
             }
+        }
+        return Shell.DONE;
+    }
+
+    private int printManifest(List<String> names) {
+        for (String other : List.of("--json", "--watch", "--failed", "--by-partition", "--topics", "--exclude")) {
+            require(
+                    !spec.commandLine().getParseResult().hasMatchedOption(other),
+                    "--yaml and " + other + " cannot be used together");
+        }
+        try (Wire wire = connect()) {
+            print(ManifestWriter.write(StoredMirrors.read(wire, names)).lines().toList());
         }
         return Shell.DONE;
     }

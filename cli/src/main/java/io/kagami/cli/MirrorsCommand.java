@@ -30,6 +30,7 @@ final class MirrorsCommand implements Callable<Integer> {
         ACTIONS.put("list", ListAction::new);
         ACTIONS.put("plan", PlanAction::new);
         ACTIONS.put("create", CreateAction::new);
+        ACTIONS.put("apply", ApplyAction::new);
         ACTIONS.put("start", StartAction::new);
         ACTIONS.put("pause", PauseAction::new);
         ACTIONS.put("resume", ResumeAction::new);

@@ -55,7 +55,7 @@ public final class StoreUpload {
         } catch (IOException e) {
             throw new Refused(
                     key + ": cannot read " + Printable.of(location) + ": " + FileReason.of(e)
-                            + "; if the file is on the broker, add --broker-paths",
+                            + "; if the file is on the broker, add --broker-paths, or brokerPaths: true in YAML",
                     e);
         } catch (InvalidPathException e) {
             throw new Refused(key + " is not a path: " + e.getReason(), e);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.it.containers.Chart.Json;
+import io.kagami.it.support.Cli;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
@@ -20,10 +21,14 @@ import io.kagami.it.support.security.KeyMaterial;
 import io.kagami.it.support.security.Relay;
 import io.kagami.it.support.security.SecuredKafka;
 import io.kagami.it.support.security.TestAcls;
+import io.kagami.protocol.JsonText;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -169,6 +174,53 @@ class ChartClusterIT {
         }
     }
 
+    /** Through the chart's Job. The first password is wrong, so records arrive only if its replacement takes effect. */
+    private static void applyMirror(ChartPod pod, SecuredKafka prod) throws Exception {
+        ClientProperties source = prod.client("SASL_SSL");
+        String password = Canary.password("mirror");
+        prod.setPassword("SCRAM-SHA-512", "mirror", password);
+        Map<String, String> configs = new HashMap<>(source.values());
+        configs.putAll(Map.of(
+                "sasl.mechanism",
+                "SCRAM-SHA-512",
+                "sasl.username",
+                "mirror",
+                "sasl.password",
+                "${directory:/run/kagami/sources:password}"));
+        Path file = Files.writeString(
+                prod.dir().resolve("mirrors.yaml"),
+                "mirrors:\n- name: prod\n  topics: " + ORDERS + "\n  configs: " + JsonText.write(configs));
+        List<Json> objects = Chart.parse(Cli.run(
+                        "helm",
+                        List.of(
+                                "template",
+                                "dr",
+                                Chart.DIRECTORY,
+                                "--set",
+                                Chart.SECURED + ",mirrors.secretName=sources",
+                                "--set-file",
+                                "mirrors.file=" + file))
+                .ok()
+                .out());
+
+        Cli.Result created = pod.runJob(objects, Map.of("password", Canary.password("wrong")))
+                .ok();
+        Cli.Result rotated = pod.runJob(objects, Map.of("password", password)).ok();
+        assertThat(created.out()).contains("+ ssl.truststore.location");
+        assertThat(rotated.out()).hasLineCount(2).contains("~ sasl.jaas.config");
+        assertThat(pod.runJob(objects, Map.of("password", password)).ok().out()).hasLineCount(1);
+        String described =
+                pod.kagami("mirrors", "describe", "prod", "--yaml").ok().out();
+        assertThat(pod.kagami(
+                                "mirrors",
+                                "apply",
+                                Files.writeString(file, described).toString())
+                        .ok()
+                        .out())
+                .hasLineCount(1);
+        assertThat(Canary.findIn(created + described + rotated)).isEmpty();
+    }
+
     @Test
     void theNodesMirrorThroughRestartsAndALostVolumeAndFailOver() throws Exception {
         found();
@@ -190,13 +242,8 @@ class ChartClusterIT {
                 "ALLOW mirror DESCRIBE CLUSTER kafka-cluster",
                 "ALLOW mirror ALL TOPIC *",
                 "ALLOW mirror DESCRIBE GROUP *");
-        String file = prod.scramClient("SASL_SSL", "mirror").write(prod.dir()).toString();
         ChartPod first = pods.get(0);
-        first.kagami("mirrors", "--create", "--mirror", "prod", "--mirror-config", file)
-                .ok();
-        first.kagami("mirrors", "--start", "--mirror", "prod", "--topics", ORDERS)
-                .ok();
-
+        applyMirror(first, prod);
         SteadyLoad load = closing(new SteadyLoad(client, LOCAL, PARTITIONS, 100));
         load.awaitProgress();
         for (int id = 2; id >= 0; id--) {

@@ -157,6 +157,7 @@ class ChartIT {
             admitAsRestrictedPod(api, pod);
             readZones(api, pod);
 
+            admitMirrorsJob(api);
             api.run("helm", "uninstall", "dr");
             api.run(
                     "helm",
@@ -166,6 +167,35 @@ class ChartIT {
                     "--set",
                     Chart.PLAINTEXT + ",zones.rack=false,storage.className=fast");
         }
+    }
+
+    /** Helm would wait for the hook, which cannot run without a kubelet. */
+    private static void admitMirrorsJob(ApiServer api) throws IOException {
+        List<Json> objects =
+                Chart.render(Chart.SECURED + ",mirrors.file=text,mirrors.secretName=sources,mirrors.env[0].name=A");
+        assertThat(Chart.ofKind(objects, "StatefulSet"))
+                .isEqualTo(Chart.ofKind(Chart.render(Chart.SECURED), "StatefulSet"));
+        Json secret = Chart.ofKind(objects, "Secret");
+        assertThat(secret.text("data", "mirrors.yaml"))
+                .asBase64Decoded()
+                .asString()
+                .isEqualTo("text");
+        Json job = Chart.ofKind(objects, "Job");
+        Json pod = job.at("spec", "template");
+        assertThat(pod.text("metadata", "labels", "app.kubernetes.io/name"))
+                .isNotEqualTo(Chart.ofKind(objects, "Service").text("spec", "selector", "app.kubernetes.io/name"));
+        api.create(JsonText.write(secret.value()));
+        api.create(JsonText.write(job.value()));
+        api.run("kubectl", "create", "serviceaccount", "default");
+        api.create(JsonText.write(Map.of(
+                "apiVersion",
+                "v1",
+                "kind",
+                "Pod",
+                "metadata",
+                Map.of("name", "job"),
+                "spec",
+                pod.at("spec").value())));
     }
 
     /** Stands in for the Prometheus Operator's definition, and has no schema. */

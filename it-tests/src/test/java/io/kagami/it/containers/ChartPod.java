@@ -11,14 +11,17 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 
 /**
@@ -141,6 +144,48 @@ final class ChartPod implements AutoCloseable {
         List<String> all = new ArrayList<>(List.of(args));
         all.addAll(List.of("--command-config", local("/run/kagami/config/admin.properties")));
         return Cli.run(root + "/entrypoint.sh", all, environment(), 120);
+    }
+
+    /** Runs the Job that applies the mirrors, with this pod's name server but only its own mounts. */
+    Cli.Result runJob(List<Json> objects, Map<String, String> sources) throws IOException {
+        Json job = Chart.ofKind(objects, "Job").at("spec", "template", "spec");
+        Json main = job.named("containers", "kagami");
+        Path jobRoot = Files.createTempDirectory(root, "job");
+        Json manifest = Chart.ofKind(objects, "Secret");
+        Map<String, Map<?, ?>> contents = new HashMap<>(secrets);
+        contents.put("sources", sources);
+        contents.put(
+                manifest.text("metadata", "name"),
+                Map.of(
+                        "mirrors.yaml",
+                        new String(
+                                Base64.getDecoder().decode(manifest.text("data", "mirrors.yaml")),
+                                StandardCharsets.UTF_8)));
+        UnaryOperator<String> move = text -> text.replace("/run/kagami/", jobRoot + "/run/kagami/");
+        for (Json mount : main.list("volumeMounts")) {
+            Json volume = job.named("volumes", mount.text("name"));
+            Map<Object, Object> files = new HashMap<>();
+            if (volume.at("configMap").value() != null) {
+                files.putAll((Map<?, ?>) configMap.at("data").value());
+            } else if (volume.at("secret").value() != null) {
+                files.putAll(contents.get(volume.text("secret", "secretName")));
+                if (volume.at("secret", "items").value() != null) {
+                    files.keySet()
+                            .retainAll(volume.list("secret", "items").stream()
+                                    .map(item -> item.text("key"))
+                                    .toList());
+                }
+            }
+            Path dir = Files.createDirectories(Path.of(jobRoot + mount.text("mountPath")));
+            for (Map.Entry<Object, Object> file : files.entrySet()) {
+                Files.writeString(dir.resolve((String) file.getKey()), move.apply((String) file.getValue()));
+            }
+        }
+        return Cli.run(
+                root + main.text("command", 0),
+                main.list("args").stream().map(Json::text).map(move).toList(),
+                environment(),
+                120);
     }
 
     /** The HTTP status of a probe, such as readinessProbe. */
