@@ -93,6 +93,13 @@ final class YamlDocument {
             return "a backslash in double quotes begins an escape, so use single quotes";
         } else if (line.startsWith("*", at.getColumn()) || line.startsWith("*", at.getColumn() - 1)) {
             return "* refers to an earlier &anchor, so put a value that begins with it in single quotes";
+        } else if (line.startsWith("```")) {
+            return "remove the Markdown fence";
+        }
+        int noBreak = text.indexOf('\u00a0');
+        if (noBreak >= 0) {
+            return "line " + text.substring(0, noBreak + 1).lines().count()
+                    + " has a no-break space, which YAML does not count as a space";
         }
         return "check the indentation, the closing quotes and the space after each colon, and put values with any of [ ] { } : # in single quotes";
     }

@@ -108,6 +108,12 @@ class ManifestTest {
     }
 
     @Test
+    void aNoBreakSpaceIsLocatedAlthoughTheParserFailsLater() {
+        assertThatThrownBy(() -> ManifestReader.read(HEAD.replace("name: ", "name:\u00a0"), "f"))
+                .hasMessageContaining("line 2 ");
+    }
+
+    @Test
     void emptyAndOversizedFilesGetShortErrors() {
         String aliases = "x-a: &a " + "a".repeat(10_000) + "\n" + HEAD + "  topics: [" + "*a,".repeat(500) + "]";
         for (String text : List.of("", "# nothing", "mirrors:", "[".repeat(200), aliases, HEAD + "- a\n".repeat(500))) {
