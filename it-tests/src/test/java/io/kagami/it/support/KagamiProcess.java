@@ -389,8 +389,10 @@ public final class KagamiProcess implements AutoCloseable {
 
     /** {@code bin/kagami mirrors}, as a user types it. */
     public Cli.Result mirrors(String... args) {
-        List<String> all = new ArrayList<>(List.of("mirrors", "--bootstrap-server", bootstrap()));
+        List<String> all = new ArrayList<>(List.of("mirrors"));
         all.addAll(List.of(args));
+        boolean subcommand = args.length > 0 && !args[0].startsWith("-");
+        all.addAll(subcommand ? 2 : 1, List.of("--bootstrap-server", bootstrap()));
         return Cli.run(Checkout.distribution().resolve("bin/kagami").toString(), all);
     }
 
