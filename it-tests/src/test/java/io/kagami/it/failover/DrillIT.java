@@ -35,7 +35,8 @@ class DrillIT {
     @Test
     void aRestoreLeavesNothingOfTheDrillAndARealFailoverKeepsExactTotals() {
         try (SourceKafka source = SourceKafka.start("drill-source", SourceKafka.Spec.of(Sources.NEWEST));
-                MirroringCluster cluster = new MirroringCluster("drill", Map.of("log.cleaner.backoff.ms", "500"))) {
+                MirroringCluster cluster = new MirroringCluster(
+                        "drill", Map.of("log.cleaner.backoff.ms", "500", "log.retention.ms", "604800000"))) {
             Fill.create(source.bootstrap(), "sales", 2, Map.of());
             Fill.create(source.bootstrap(), "totals", 2, Map.of());
             Map<String, Long> sums = new HashMap<>();

@@ -88,7 +88,9 @@ final class ExistingLogCheck {
             if (found instanceof Found.Point point) {
                 checkRecopy(new RecopyCheck.Log(id, topic.sourceTopicId(), at, point, bound.get()));
                 boolean gap = point.sourceStart() > at.endOffset();
-                long from = gap ? at.startOffset() : Math.max(at.startOffset(), point.end());
+                // A truncation also takes the compaction gap below it, which a restore copies again.
+                long from =
+                        gap ? at.startOffset() : Math.max(at.startOffset(), restores() ? point.common() : point.end());
                 if (from < at.endOffset() && !permits.contains(Permit.TRUNCATE_LOCAL)) {
                     onlyMarks(mirror, id, at, point, bound.get(), only -> {
                         if (only && !gap) {
@@ -138,7 +140,8 @@ final class ExistingLogCheck {
 
     /** A topic that was never mirrored here has no failover to undo. */
     private void checkRecopy(RecopyCheck.Log log) {
-        if (topic.mirror() == null) {
+        boolean startsOver = log.common().end() <= RecopyCheck.firstOffset(mirror, log.id(), log.common());
+        if (topic.mirror() == null || (startsOver && !restores())) {
             return;
         }
         open++;

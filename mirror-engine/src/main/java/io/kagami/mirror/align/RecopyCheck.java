@@ -43,14 +43,14 @@ final class RecopyCheck {
 
     /** @param failed gets the reason of a retriable failure */
     void run(Log log, Consumer<Optional<RecopyReason>> then, Consumer<String> failed) {
-        long common = log.common().end();
+        long common = log.common().common();
         if (firstOffset(mirror, log.id(), log.common()) >= common) {
             then.accept(Optional.empty());
         } else if (log.at().startOffset() >= common && hasDeleted(log)) {
             then.accept(Optional.of(RecopyReason.DELETED));
         } else if (hasDeleted(log) || mayBeCompacted(log.id())) {
             mirror.onLoop(
-                    mirror.local().stopMarks(log.id(), log.common().common()),
+                    mirror.local().stopMarks(log.id(), common),
                     marks -> {
                         // Compaction removes a transaction that the stop has aborted, even if the source commits it.
                         boolean written = common < log.at().endOffset()

@@ -181,14 +181,14 @@ final class TruncationPlanner {
                 from,
                 at.endOffset() - 1,
                 mark,
-                common.end(),
+                common.common(),
                 "recopy: truncated the whole log to undo a failover, because " + reason,
                 false);
         Runnable empty = () -> runTail(part, current, plan, common, () -> {
             part.fetch().onLogEmptied();
             then.run();
         });
-        if (!mirror.config().salvage() || common.end() <= at.startOffset() || common.end() >= at.endOffset()) {
+        if (!mirror.config().salvage() || common.common() <= at.startOffset() || common.common() >= at.endOffset()) {
             empty.run();
             return;
         }
@@ -197,7 +197,7 @@ final class TruncationPlanner {
                 Kind.FAILBACK_CUT,
                 ~command(part),
                 at,
-                common.end(),
+                common.common(),
                 "saved what was written since the failover in a file of its own, before a recopy",
                 false);
         mirror.onLoop(truncator.save(part, written, at), saved -> empty.run(), failure -> {

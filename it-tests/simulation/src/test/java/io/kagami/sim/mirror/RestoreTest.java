@@ -12,6 +12,7 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.StatusCode;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.IsolationLevel;
@@ -173,6 +174,27 @@ class RestoreTest {
 
             assertThat(restore()).contains(StatusCode.RESTORE_RECOPIES);
             assertThat(firstOffsetFrom(7)).isEqualTo(7);
+        });
+    }
+
+    @Test
+    void theStopPositionCountsEvenIfCompactionHasRemovedEveryMirroredRecord() {
+        simulate(COMPACTED, () -> {
+            world.applications.commit("local", "t0", 0, 25);
+            world.setTopicConfig("t0", "segment.ms", "1000");
+            SimpleRecord[] updates = new SimpleRecord[30];
+            Arrays.setAll(
+                    updates, i -> new SimpleRecord(world.source.env.wallMs(), new byte[] {(byte) i}, new byte[1]));
+            world.applications.records.produce(T0, null, MemoryRecords.withRecords(Compression.NONE, updates));
+            world.run(2_000);
+            world.applications.produce("t0", 0);
+            world.await("the compaction", () -> firstOffsetFrom(0) >= 30);
+
+            MirrorResponse response = ok(world.operator.restore("all"));
+            assertThat(codes(response)).startsWith(StatusCode.RESTORE_TRUNCATES, StatusCode.RESTORE_RECOPIES);
+            assertThat(response.topics().get(0).causes().get(0).values()).containsEntry("offsets", "32");
+            assertThat(offset("local")).isEqualTo(25);
+            world.auditor.claims().checkRestored("t0", "local");
         });
     }
 
