@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -102,7 +103,9 @@ final class CheckAction extends MirrorAction {
             lines.addAll(FindingLines.section("Reasons", checked.findings(), Severity.ERROR));
             lines.addAll(FindingLines.section("Warnings", checked.findings(), Severity.WARNING));
         }
-        lines.forEach(screen.out()::println);
+        lines.stream()
+                .flatMap(line -> json ? Stream.of(line) : screen.fit(line).stream())
+                .forEach(screen.out()::println);
         return ready ? Shell.DONE : Shell.FAILED;
     }
 }

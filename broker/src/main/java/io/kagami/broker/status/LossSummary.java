@@ -36,12 +36,12 @@ record LossSummary(String headline, String detail, Severity severity, String com
 
     private static LossSummary beforeFailover(MirrorDescription mirror, List<TopicStatus> topics) {
         FailoverLoss loss = total(topics);
-        String offsets = mirror.syncs().stream()
-                .filter(sync -> sync.name().equals("groups") && !sync.state().equals("NOT_APPLICABLE"))
-                .map(sync -> sync.lastSuccessAgoMs() < 0
+        Long ageMs = mirror.health().offsetsAgeMs();
+        String offsets = ageMs == null
+                ? ""
+                : ageMs < 0
                         ? " The age of the group offsets is unknown."
-                        : " Group offsets are " + Figures.duration(sync.lastSuccessAgoMs()) + " old.")
-                .collect(Collectors.joining());
+                        : " Group offsets are up to " + Figures.durationRoundedUp(ageMs) + " old.";
         return new LossSummary(
                 "A failover now would lose " + amount(loss),
                 "This covers " + Figures.counted(topics.size(), "mirrored topic") + "." + evidence(loss, "ago")

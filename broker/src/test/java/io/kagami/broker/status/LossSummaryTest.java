@@ -31,7 +31,7 @@ class LossSummaryTest {
         MirrorSync groups = new MirrorSync("groups", "OK", null, 50_000, List.of());
         return MirrorStatus.of(
                 Described.mirror(
-                        new MirrorHealth(health.source(), health.notes(), List.of(), losses),
+                        new MirrorHealth(health.source(), health.notes(), List.of(), losses, null),
                         List.of(groups),
                         described),
                 null);

@@ -65,7 +65,10 @@ final class Descriptions {
                         .map(topic -> new TopicLoss(topic.name(), loss(topic, statuses.of(topic.name()))))
                         .toList()
                 : List.of();
-        MirrorHealth health = new MirrorHealth(source.state(), notes(statuses, notes), held, losses);
+        Long offsetsAgeMs = receipts.offsetsAgeMs(mirror.cluster().topicsOf(mirror.name()).stream()
+                .filter(topic -> topic.desired() != Desired.STOPPED)
+                .toList());
+        MirrorHealth health = new MirrorHealth(source.state(), notes(statuses, notes), held, losses, offsetsAgeMs);
         List<MirrorTopicDescription> topics = mirror.cluster().topicsOf(mirror.name()).stream()
                 .sorted(Comparator.comparing(LocalTopic::name))
                 .map(topic -> topic(topic, statuses.of(topic.name()), withPartitions))

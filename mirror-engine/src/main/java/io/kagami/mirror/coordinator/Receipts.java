@@ -267,11 +267,11 @@ final class Receipts {
                 groups.rows(),
                 differences(topic, starts),
                 groups.omitted(),
-                offsetsAgeMs(topic));
+                offsetsAgeMs(List.of(topic)));
     }
 
-    Long offsetsAgeMs(LocalTopic topic) {
-        return syncs.offsetsAgeMs(List.of(topic.name()));
+    Long offsetsAgeMs(List<LocalTopic> topics) {
+        return syncs.offsetsAgeMs(topics.stream().map(LocalTopic::name).toList());
     }
 
     /** What a receipt written now would name. */

@@ -9,6 +9,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.status.FailoverLosses;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.MirrorMessages.TopicResult;
@@ -100,6 +101,9 @@ final class StopDryRun {
         facts.add((drain ? "would become writable once it is drained; " : "would become writable; ")
                 + (lags.getMin() < 0 || parts.size() < topic.partitions()
                         ? "its lag is unknown"
+                                + ReceiptText.atLeast(FailoverLosses.of(
+                                                parts, mirror.executor().nowMs())
+                                        .records())
                         : "its lag is " + lags.getSum()));
         if (parts.stream().anyMatch(part -> part.openTransaction() >= 0)) {
             facts.add(drain ? "open transactions must end first" : "open transactions would be aborted");
@@ -111,7 +115,7 @@ final class StopDryRun {
         if (!failed.isEmpty()) {
             facts.add("partition " + Texts.some(failed) + " is FAILED");
         }
-        Long offsetsAgeMs = receipts.offsetsAgeMs(topic);
+        Long offsetsAgeMs = receipts.offsetsAgeMs(List.of(topic));
         if (offsetsAgeMs != null && !drain) {
             facts.add(ReceiptText.offsetsAge(offsetsAgeMs));
         }

@@ -43,6 +43,11 @@ public final class ReceiptText {
         return ageMs < 0 ? "group offsets of unknown age" : "group offsets up to " + seconds(ageMs) + " old";
     }
 
+    /** What is known of an unknown lag. */
+    public static String atLeast(long records) {
+        return records > 0 ? ", but at least " + records : "";
+    }
+
     private static String behind(Receipt receipt) {
         long records = sum(receipt, PartitionReceipt::recordsBehind);
         long behindMs = largest(receipt, PartitionReceipt::msBehind);
@@ -50,7 +55,7 @@ public final class ReceiptText {
         String hadAll =
                 behindMs < 0 || records == 0 ? "" : ", last caught up " + seconds(behindMs) + " before failover";
         if (records < 0) {
-            return "lag unknown" + hadAll;
+            return "lag unknown" + atLeast(sum(receipt, each -> Math.max(0, each.recordsBehind()))) + hadAll;
         }
         if (receipt.partitions().stream().anyMatch(PartitionReceipt::sourceSilent)) {
             // a zero would be taken for "nothing is lost"

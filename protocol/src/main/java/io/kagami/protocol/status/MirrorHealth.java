@@ -12,13 +12,19 @@ import java.util.stream.Stream;
  * @param notes stalls, and whatever else limits mirroring
  * @param held the config differences, while any change is held
  * @param losses empty unless the partitions were requested
+ * @param offsetsAgeMs of the oldest group offsets of the mirrored topics; -1 if it is unknown, null if none are synced
  */
-public record MirrorHealth(Notice source, List<Notice> notes, List<Notice> held, @Tag(0) List<TopicLoss> losses) {
+public record MirrorHealth(
+        Notice source,
+        List<Notice> notes,
+        List<Notice> held,
+        @Tag(0) List<TopicLoss> losses,
+        @Tag(1) Long offsetsAgeMs) {
     /** What a failover of one topic has lost, or would lose. */
     public record TopicLoss(String topic, FailoverLoss loss) {}
 
     public MirrorHealth(Notice source, List<Notice> notes, List<Notice> held) {
-        this(source, notes, held, List.of());
+        this(source, notes, held, List.of(), null);
     }
 
     public boolean isConnected() {

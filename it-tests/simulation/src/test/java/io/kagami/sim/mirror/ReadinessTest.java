@@ -188,6 +188,7 @@ class ReadinessTest {
             world.run(40_000);
 
             assertThat(world.operator.check("all").offsetsAgeMs()).isBetween(35_000L, 45_000L);
+            assertThat(world.operator.describe().health().offsetsAgeMs()).isBetween(35_000L, 45_000L);
             assertThat((Long) world.operator
                             .cli("mirrors", "--check", "--mirror", "m", "--json")
                             .json()
