@@ -6,7 +6,12 @@
     <fileSet><directory>conf</directory><outputDirectory>conf</outputDirectory></fileSet>
     <fileSet>
       <directory>${project.basedir}/..</directory><outputDirectory>/</outputDirectory>
-      <includes><include>LICENSE</include><include>README.md</include><include>docs/**</include></includes>
+      <includes>
+        <include>LICENSE</include><include>README.md</include><include>docs/**</include>
+        <!-- the files that the manual links to -->
+        <include>docker/README.md</include><include>docker/*.yml</include><include>docker/grafana/**</include>
+        <include>docker/kagami.properties</include>
+      </includes>
     </fileSet>
   </fileSets>
   <dependencySets>
