@@ -622,7 +622,7 @@ class MirrorLifeIT extends OnScriptedSource {
         String line = operator.done(PrivateApi.STOP_MIRROR_TOPICS, mirror, topic.name)
                 .get(0)
                 .errorMessage();
-        assertThat(line).contains(2 * open + " transactions aborted");
+        assertThat(line).contains(open + " transactions aborted");
         write(0, "after");
         write(1, "after");
         assertThat(Reading.all(kagami.bootstrap(), topic.name, "read_committed"))

@@ -4,6 +4,7 @@ import io.kagami.mirror.core.Receipt.PartitionReceipt;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.ToLongFunction;
@@ -16,9 +17,11 @@ public final class ReceiptText {
     public static String line(Receipt receipt) {
         List<String> parts = new ArrayList<>();
         parts.add(behind(receipt));
-        int aborted = receipt.partitions().stream()
-                .mapToInt(each -> each.aborted().size())
-                .sum();
+        long aborted = receipt.partitions().stream()
+                .flatMap(each -> each.aborted().stream())
+                .map(open -> Map.entry(open.producerId(), open.producerEpoch()))
+                .distinct()
+                .count();
         if (aborted > 0) {
             parts.add(aborted + (aborted == 1 ? " transaction aborted" : " transactions aborted"));
         }
