@@ -45,7 +45,10 @@ final class Catalogue {
         rows.add(new ClusterCatchUpRow());
         rows.add(new ClusterResumeRow());
         rows.add(new StopRow(1_000, true));
-        rows.add(new StopRow(10_000, true));
+        rows.add(new ClusterScaleRow(5_000));
+        rows.add(new ClusterScaleRow(10_000));
+        rows.add(new ClusterRecordRow(100));
+        rows.add(new ClusterRecordRow(10_000));
         rows.add(new ConnectionsRow());
         rows.add(new StartRow());
         for (int partitions : List.of(100, 1_000, 10_000)) {

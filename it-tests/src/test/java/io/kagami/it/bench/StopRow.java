@@ -4,9 +4,6 @@ import io.kagami.broker.cluster.ClusterReader;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.cli.wire.Wire;
-import io.kagami.protocol.MirrorMessages.MirrorResponse;
-import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
-import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.records.BatchBuilder;
@@ -14,13 +11,11 @@ import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -33,10 +28,7 @@ import org.apache.kafka.common.message.ProduceResponseData;
  * @param replicated on three nodes with three replicas; otherwise on one node
  */
 record StopRow(int mirrorPartitions, boolean replicated) implements Row {
-    private static final int PER_TOPIC = 2;
-    private static final int TOPICS_PER_REQUEST = 500;
     private static final int PRODUCE_VERSION = 8;
-    private static final Duration PATIENCE = Duration.ofMinutes(12);
 
     private record Destination(String bootstrap, List<Integer> ports, List<Long> pids) {
         double cpuSeconds() {
@@ -59,10 +51,8 @@ record StopRow(int mirrorPartitions, boolean replicated) implements Row {
         return true;
     }
 
-    private List<String> topics() {
-        return IntStream.range(0, mirrorPartitions / PER_TOPIC)
-                .mapToObj(i -> "many-" + i)
-                .toList();
+    private ManyTopics topics() {
+        return ManyTopics.withPartitions(mirrorPartitions);
     }
 
     @Override
@@ -83,21 +73,11 @@ record StopRow(int mirrorPartitions, boolean replicated) implements Row {
     }
 
     private Map<String, Double> measure(Destination destination, Lab lab) throws IOException {
-        List<String> topics = topics();
         double mirrored;
-        try (FakeSource source = FakeSource.start(lab.options().recordBytes());
-                HighWatermarks watermarks = HighWatermarks.connect(destination.ports())) {
-            for (String topic : topics) {
-                source.create(topic, PER_TOPIC);
-                IntStream.range(0, PER_TOPIC).forEach(p -> source.append(topic, p));
-            }
+        try (FakeSource source = FakeSource.start(lab.options().recordBytes())) {
+            topics().fill(source);
             long began = System.nanoTime();
-            KagamiServer.mirror(destination.bootstrap(), Map.of("bootstrap.servers", source.bootstrap()), "many-.*");
-            Wait.until(
-                    "all is mirrored",
-                    PATIENCE,
-                    Duration.ofMillis(200L * destination.ports().size()),
-                    () -> watermarks.sum(topics, PER_TOPIC) == mirrorPartitions);
+            topics().mirror(source.bootstrap(), destination.ports());
             mirrored = Wait.secondsSince(began);
             // what mirroring wrote goes to the disk before, not with the stop
             Machine.settle();
@@ -112,20 +92,7 @@ record StopRow(int mirrorPartitions, boolean replicated) implements Row {
         double cpu = destination.cpuSeconds();
         long began = System.nanoTime();
         try (Wire wire = KagamiServer.wire(destination.bootstrap())) {
-            boolean all = false;
-            // an answer comes after half a minute at the latest, and says what is left
-            while (!all) {
-                MirrorResponse answer = wire.mirrors(
-                        PrivateApi.STOP_MIRROR_TOPICS,
-                        new MirrorTopicsRequest("bench", List.of("all"), List.of(), List.of()),
-                        MirrorResponse.class);
-                all = answer.errorCode() == 0
-                        && answer.topics().size() == topics().size()
-                        && answer.topics().stream().allMatch(topic -> topic.errorCode() == 0);
-                if (!all && Wait.secondsSince(began) > PATIENCE.toSeconds()) {
-                    throw new IllegalStateException("not stopped: " + answer);
-                }
-            }
+            topics().failOver(wire);
             figures.put("answered after s", Wait.secondsSince(began));
             write(wire);
             figures.put("written to after s", Wait.secondsSince(began));
@@ -138,10 +105,9 @@ record StopRow(int mirrorPartitions, boolean replicated) implements Row {
     /** One record into every partition, with acks=all. */
     private void write(Wire wire) {
         ClusterMetadata metadata = wire.metadata(null);
-        List<String> topics = topics();
-        for (int from = 0; from < topics.size(); from += TOPICS_PER_REQUEST) {
+        topics().forEachSlice(slice -> {
             List<CompletableFuture<Reply>> replies = new ArrayList<>();
-            requests(metadata, topics.subList(from, Math.min(topics.size(), from + TOPICS_PER_REQUEST)))
+            requests(metadata, slice)
                     .forEach((leader, request) ->
                             replies.add(wire.connection(leader).send(request, PRODUCE_VERSION)));
             replies.forEach(pending -> wire.read(pending, reply -> {
@@ -149,7 +115,7 @@ record StopRow(int mirrorPartitions, boolean replicated) implements Row {
                         .forEach(p -> wire.check(p.errorCode(), p.errorMessage(), "Writing to " + topic.name())));
                 return null;
             }));
-        }
+        });
     }
 
     /** One request for each leader. */

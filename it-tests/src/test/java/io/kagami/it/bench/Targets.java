@@ -33,6 +33,10 @@ final class Targets {
     private static final String STOP_SOME = "stop-1000";
     private static final String STOP_MANY = "stop-10000";
     private static final String CLUSTER_STOP = "cluster-stop-1000";
+    private static final String CLUSTER_HALF = "cluster-scale-5000";
+    private static final String CLUSTER_MANY = "cluster-scale-10000";
+    private static final String RECORD_FEW = "cluster-record-100";
+    private static final String RECORD_MANY = "cluster-record-10000";
     private static final String GROUPS = "groups-10000";
 
     private static final double LONG_COPY_GIB = 4;
@@ -112,6 +116,10 @@ final class Targets {
                 ClusterRow.NAME,
                 ClusterCatchUpRow.NAME,
                 ClusterResumeRow.NAME,
+                CLUSTER_HALF,
+                CLUSTER_MANY,
+                RECORD_FEW,
+                RECORD_MANY,
                 CLUSTER_STOP,
                 LAG_SLOW,
                 LAG_FAST,
@@ -134,6 +142,7 @@ final class Targets {
         longLinks(all);
         brokers(all);
         cluster(all);
+        largeCluster(all);
         sizes(all);
         return all;
     }
@@ -187,7 +196,7 @@ final class Targets {
             String what = row + " at 4 GiB";
             Target write = times(what + " against write", Side.AT_LEAST, 0, DISK_BOUND, row, "log MB/s", Systems.WRITE);
             Target follower =
-                    times(what + " against follower", Side.AT_LEAST, 1.2, 3, row, "log MB/s", Systems.FOLLOWER);
+                    times(what + " against follower", Side.AT_LEAST, 1.5, 3, row, "log MB/s", Systems.FOLLOWER);
             Target resident = plain(what + " peak RSS", Side.AT_MOST, 384, 256, " MiB", row, "peak RSS MiB");
             all.add(ofLongCopy(
                     row, follower, results -> write.value().apply(results).orElse(0) >= DISK_BOUND));
@@ -261,6 +270,47 @@ final class Targets {
         all.add(plain(resume + " after a kill", Side.AT_MOST, 10, 10, " s", resume, ClusterResumeRow.RESUMED));
         all.add(plain(
                 CLUSTER_STOP + " all written to", Side.AT_MOST, 10, 10, " s", CLUSTER_STOP, "written to after s"));
+    }
+
+    private static void largeCluster(List<Target> all) {
+        String row = CLUSTER_MANY;
+        all.add(times(
+                row + " mirrored against kafka", Side.AT_MOST, 0.5, 0.2, row, ClusterScaleRow.FILLED, Systems.KAFKA));
+        all.add(new Target(
+                row + " failover against kafka",
+                Side.AT_MOST,
+                0.15,
+                0.05,
+                "x",
+                results -> combine(
+                        median(results, row, Systems.KAGAMI, ClusterScaleRow.FAILOVER),
+                        median(results, row, Systems.KAFKA, ClusterScaleRow.FILLED),
+                        (ours, theirs) -> ours / theirs)));
+        all.add(growth("mirroring CPU", 2.1, 1.7, CLUSTER_HALF, row, ClusterScaleRow.FILL_CPU));
+        all.add(growth("failover CPU", 2.1, 1.7, CLUSTER_HALF, row, ClusterScaleRow.FAILOVER_CPU));
+        all.add(times(
+                row + " idle CPU against kafka",
+                Side.AT_MOST,
+                0.25,
+                0.05,
+                row,
+                ClusterScaleRow.IDLE_CPU,
+                Systems.KAFKA));
+        all.add(times(row + " RSS against kafka", Side.AT_MOST, 0.75, 0.4, row, Trio.NODE_RSS, Systems.KAFKA));
+        all.add(growth("CPU", 1.5, 1.1, RECORD_FEW, RECORD_MANY, ClusterRecordRow.CPU));
+    }
+
+    private static Target growth(String what, double must, double aim, String small, String large, String figure) {
+        return new Target(
+                large + " " + what + " against " + small,
+                Side.AT_MOST,
+                must,
+                aim,
+                "x",
+                results -> combine(
+                        median(results, large, Systems.KAGAMI, figure),
+                        median(results, small, Systems.KAGAMI, figure),
+                        (more, less) -> more / less));
     }
 
     private static void sizes(List<Target> all) {

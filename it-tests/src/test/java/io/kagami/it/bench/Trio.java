@@ -17,17 +17,21 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.KafkaFuture;
 
 /** A new cluster of three nodes of Kagami or Apache Kafka. All are brokers and controllers, with default timeouts and a minimum ISR of two. */
-record Trio(List<Integer> ports, List<Long> pids, Stop stop) implements AutoCloseable {
+record Trio(List<Integer> ports, List<Long> pids, Step stop) implements AutoCloseable {
     static final int NODES = 3;
     static final String NODE_RSS = "peak RSS of a node MiB";
 
-    interface Stop {
+    interface Step {
         void run() throws IOException;
     }
 
     /** Returns when all three brokers are active. */
     static Trio start(String system, Lab lab) throws IOException {
-        Trio cluster = system.equals(Systems.KAGAMI) ? kagami(lab) : kafka(lab);
+        return start(system, lab, Lab.KAFKA_HEAP);
+    }
+
+    static Trio start(String system, Lab lab, String kafkaHeap) throws IOException {
+        Trio cluster = system.equals(Systems.KAGAMI) ? kagami(lab) : kafka(lab, kafkaHeap);
         try (Admin admin = cluster.admin()) {
             Wait.until(
                     "three brokers are active",
@@ -41,11 +45,11 @@ record Trio(List<Integer> ports, List<Long> pids, Stop stop) implements AutoClos
         return cluster;
     }
 
-    private static Trio kafka(Lab lab) throws IOException {
+    private static Trio kafka(Lab lab, String heap) throws IOException {
         Map<String, String> config = new HashMap<>(Lab.everyBroker());
         config.put("min.insync.replicas", "2");
         ForkedKafka kafka = ForkedKafka.start(new ForkedKafka.Options(
-                Lab.KAFKA_VERSION, NODES, Directories.fresh(lab.dir("kafka-cluster")), config, Lab.KAFKA_HEAP));
+                Lab.KAFKA_VERSION, NODES, Directories.fresh(lab.dir("kafka-cluster")), config, heap));
         List<Integer> nodes = IntStream.rangeClosed(1, NODES).boxed().toList();
         List<Long> pids = nodes.stream().map(node -> kafka.process(node).pid()).toList();
         return new Trio(nodes.stream().map(kafka::port).toList(), pids, () -> {
@@ -137,7 +141,7 @@ record Trio(List<Integer> ports, List<Long> pids, Stop stop) implements AutoClos
         return pids.stream().mapToDouble(ProcessUse::peakMiB).max().orElseThrow();
     }
 
-    private static <T> T join(KafkaFuture<T> future) {
+    static <T> T join(KafkaFuture<T> future) {
         return future.toCompletionStage().toCompletableFuture().join();
     }
 
