@@ -53,6 +53,7 @@ public final class NodeCalls {
     private static final byte CALL = 0;
     private static final byte RESULT = 1;
     private static final byte FAILURE = 2;
+    private static final byte PART = 3;
 
     private record Served(Method method, Function<String, ?> byKey) {}
 
@@ -60,6 +61,7 @@ public final class NodeCalls {
 
     private final Cluster cluster;
     private final Peers peers;
+    private final FrameParts parts = new FrameParts();
     private final Map<Class<?>, Function<String, ?>> local = new ConcurrentHashMap<>();
     private final Map<String, Served> served = new ConcurrentHashMap<>();
     private final Map<Integer, Outbox> outboxes = new ConcurrentHashMap<>();
@@ -108,7 +110,7 @@ public final class NodeCalls {
         CompletableFuture<Object> outcome = new CompletableFuture<>();
         waiting.put(id, new Waiting(node, Procedure.of(method), outcome));
         Tasks.orTimeout(outcome, timeoutMs).whenComplete((value, failure) -> waiting.remove(id));
-        outbox(node).send(out.toBytes(), outcome);
+        send(node, out, outcome);
         return outcome.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                 failure instanceof TimeoutException ? unknownOutcome(node, "does not respond") : failure));
     }
@@ -125,8 +127,10 @@ public final class NodeCalls {
                 .int64(cluster.image().index());
     }
 
-    private Outbox outbox(int node) {
-        return outboxes.computeIfAbsent(node, any -> new Outbox(node, peers));
+    private void send(int node, ByteWriter frame, CompletableFuture<?> outcome) {
+        long id = lastId.incrementAndGet();
+        outboxes.computeIfAbsent(node, any -> new Outbox(node, peers))
+                .send(FrameParts.split(frame.toBytes(), () -> frame(PART, id)), outcome);
     }
 
     private void abandonFailedNodes(ClusterImage before, ClusterImage after) {
@@ -136,6 +140,7 @@ public final class NodeCalls {
             boolean restarted = after.brokers().epoch(was.id()) != was.epoch();
             if (restarted || (!was.fenced() && !after.brokers().isActive(was.id()))) {
                 outboxes.remove(was.id());
+                parts.forget(was.id());
                 Refused reason = unknownOutcome(was.id(), restarted ? "has restarted" : "was fenced");
                 waiting.values().stream()
                         .filter(call -> call.node() == was.id())
@@ -173,6 +178,10 @@ public final class NodeCalls {
         int sender = in.int32();
         long id = in.int64();
         CompletionStage<Void> informed = cluster.published(in.int64());
+        if (kind == PART) {
+            parts.add(sender, id, in).ifPresent(whole -> receive(new ByteReader(whole)));
+            return;
+        }
         if (kind == CALL) {
             onCall(sender, id, informed, in);
             return;
@@ -232,7 +241,7 @@ public final class NodeCalls {
     /** If the reply is lost, the caller times out. */
     private void reply(int caller, ByteWriter frame) {
         if (cluster.image().brokers().isBroker(caller)) {
-            outbox(caller).send(frame.toBytes(), new CompletableFuture<>());
+            send(caller, frame, new CompletableFuture<>());
         }
     }
 }

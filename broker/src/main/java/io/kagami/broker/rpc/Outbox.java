@@ -37,16 +37,19 @@ final class Outbox {
         this.peers = peers;
     }
 
-    void send(byte[] bytes, CompletableFuture<?> outcome) {
-        if (offer(new Frame(ByteBuffer.wrap(bytes), outcome))) {
+    /** No other frame comes between these. */
+    void send(List<byte[]> frames, CompletableFuture<?> outcome) {
+        if (offer(frames.stream()
+                .map(bytes -> new Frame(ByteBuffer.wrap(bytes), outcome))
+                .toList())) {
             flush();
         } else {
             outcome.completeExceptionally(notDelivered("has too many calls waiting"));
         }
     }
 
-    private synchronized boolean offer(Frame frame) {
-        return queue.size() < QUEUED_MAX && queue.add(frame);
+    private synchronized boolean offer(List<Frame> frames) {
+        return queue.size() < QUEUED_MAX && queue.addAll(frames);
     }
 
     private synchronized List<Frame> take() {

@@ -100,6 +100,8 @@ class NodeCallsTest {
     private final Node caller = new Node(1);
     private final Node callee = new Node(2);
     private int handled;
+    private int requests;
+    private int lostRequest = -1;
     private PrivateMessage lastSent;
 
     private final class Node implements Peers {
@@ -164,7 +166,7 @@ class NodeCallsTest {
         @Override
         public CompletionStage<ApiMessage> request(int broker, ApiMessage request) {
             lastSent = (PrivateMessage) request;
-            return nodes.containsKey(broker)
+            return ++requests != lostRequest && nodes.containsKey(broker)
                     ? nodes.get(broker).receive(request, true)
                     : CompletableFuture.failedFuture(new ConnectionClosed("connection refused", null));
         }
@@ -204,6 +206,23 @@ class NodeCallsTest {
         assertThat(slow).isNotDone();
         held.get(0).run();
         assertThat(slow).isCompletedWithValue(FULL);
+    }
+
+    @Test
+    void aLargeValueTravelsInPartsAndALostPartLosesOnlyItsCall() {
+        Value large =
+                new Value(null, null, "0123456".repeat(FrameParts.PART_BYTES / 3), Optional.empty(), Map.of(), null, 0);
+        assertThat(echo(large, false)).isCompletedWithValue(large);
+        assertThat(requests).isEqualTo(6);
+
+        lostRequest = requests + 2;
+        assertRefused(echo(large, false), Errors.BROKER_NOT_AVAILABLE, "node 2");
+        assertThat(handled).isOne();
+
+        lostRequest = requests + 5;
+        CompletableFuture<Value> withoutResult = echo(large, false);
+        assertThat(echo(large, false)).isCompletedWithValue(large);
+        assertThat(withoutResult).isNotDone();
     }
 
     @Test
