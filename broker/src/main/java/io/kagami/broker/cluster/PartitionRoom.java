@@ -43,13 +43,7 @@ public final class PartitionRoom {
     }
 
     static Optional<Refusal> refusal(ClusterImage image, int nodeId, long added, long filesMax, int beyond) {
-        // A single node hosts every partition, and the image has that count cached.
-        long there = image.brokers().singleNode()
-                ? image.partitions()
-                : image.topics().values().stream()
-                        .flatMap(topic -> topic.partitionImages().stream())
-                        .filter(partition -> partition.hostedBy(nodeId))
-                        .count();
+        long there = image.topicIndex().replicasOn(nodeId);
         long room = Math.min(filesMax - filesMax / 5, Math.max(filesMax / 4, filesMax - OTHER_FILES)) + beyond;
         return there + added <= room
                 ? Optional.empty()

@@ -1,14 +1,11 @@
 package io.kagami.broker.cluster;
 
 import io.kagami.broker.core.cluster.ClusterRecord;
-import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicGrown;
 import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.cluster.ReplicationChange;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Consecutive steps of the metadata that listeners see as one change. It grows until the publisher takes it, so that listeners that are busy
@@ -16,24 +13,39 @@ import java.util.List;
  */
 final class Publication {
     /** Bounds one change while the listeners keep up. */
-    static final int RECORDS_MAX = 256;
+    static final int RECORDS_MAX = 1024;
 
-    /** While the listeners keep up, only records of one kind are batched, so that they see every deletion, election and stop. */
+    /** While the listeners keep up, records that undo each other are published apart, so that they see every deletion, fencing and stop. */
     enum Kind {
+        /** Published alone. These records are rare, or name many partitions. */
         SINGLE,
-        TOPIC_UPDATES,
-        TOPIC_DELETIONS;
+        /** Shares a publication with any of the kinds below. */
+        UPDATE,
+        START,
+        RELEASE,
+        DELETION;
+
+        private static final Map<Class<? extends ClusterRecord>, Kind> BATCHED = Map.ofEntries(
+                Map.entry(ClusterRecord.TopicCreated.class, START),
+                Map.entry(ClusterRecord.TopicAdopted.class, START),
+                Map.entry(ReplicationChange.MirrorsReleased.class, RELEASE),
+                Map.entry(ClusterRecord.TopicDeleted.class, DELETION),
+                Map.entry(ClusterRecord.TopicGrown.class, UPDATE),
+                Map.entry(ClusterRecord.TopicConfigChanged.class, UPDATE),
+                Map.entry(ClusterRecord.GroupConfigChanged.class, UPDATE),
+                Map.entry(ClusterRecord.LeaderEpochRaised.class, UPDATE),
+                Map.entry(ClusterRecord.LeaderEpochsRaised.class, UPDATE),
+                Map.entry(ClusterRecord.SourceIdsLearned.class, UPDATE),
+                Map.entry(ClusterRecord.OperationStored.class, UPDATE),
+                Map.entry(ClusterRecord.ProducerIdsAllocated.class, UPDATE),
+                Map.entry(ClusterRecord.ProducerIdsRaised.class, UPDATE),
+                Map.entry(ReplicationChange.IsrsChanged.class, UPDATE),
+                Map.entry(ReplicationChange.LogsTruncated.class, UPDATE),
+                Map.entry(ReplicationChange.TruncationsApplied.class, UPDATE),
+                Map.entry(ReplicationChange.DirectoriesStamped.class, UPDATE));
 
         static Kind of(ClusterRecord record) {
-            if (record instanceof TopicDeleted) {
-                return TOPIC_DELETIONS;
-            }
-            return record instanceof TopicCreated
-                            || record instanceof TopicGrown
-                            || record instanceof TopicConfigChanged
-                            || record instanceof LeaderEpochRaised
-                    ? TOPIC_UPDATES
-                    : SINGLE;
+            return BATCHED.getOrDefault(record.getClass(), SINGLE);
         }
     }
 
@@ -48,9 +60,9 @@ final class Publication {
      */
     record Step(ClusterState before, ClusterState after, boolean changed, List<Outcome> outcomes) {}
 
-    private final Kind kind;
     private final ClusterState before;
     private final List<Outcome> outcomes = new ArrayList<>();
+    private Kind kind;
     private ClusterState after;
     private boolean changed;
     private long steps;
@@ -62,9 +74,15 @@ final class Publication {
         merge(first);
     }
 
-    /** Adds a step of the same kind. Returns false if the step needs a new publication. */
+    /** Adds a step of a compatible kind. Returns false if the step needs a new publication. */
     synchronized boolean batch(Kind ofStep, Step step) {
-        return kind == ofStep && kind != Kind.SINGLE && steps < RECORDS_MAX && merge(step);
+        if (kind == Kind.SINGLE || ofStep == Kind.SINGLE || steps >= RECORDS_MAX) {
+            return false;
+        }
+        if (kind == Kind.UPDATE) {
+            kind = ofStep;
+        }
+        return (ofStep == kind || ofStep == Kind.UPDATE) && merge(step);
     }
 
     /** Adds any step. Returns false if the publisher has taken this publication. */

@@ -20,7 +20,7 @@ public final class CatchUp {
             return List.of("this node has no contact with a controller; see /health/ready");
         }
         List<String> behind = new ArrayList<>();
-        for (TopicImage topic : image.topics().values()) {
+        for (TopicImage topic : image.irregularTopics()) {
             for (int number = 0; number < topic.partitions(); number++) {
                 if (isBehind(nodeId, topic.partition(number))) {
                     behind.add(topic.name() + "-" + number);

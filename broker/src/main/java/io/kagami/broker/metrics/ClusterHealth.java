@@ -6,6 +6,7 @@ import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationPolicy;
 import io.kagami.broker.core.cluster.TopicImage;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 
 /** Describes for the health route what is wrong in the whole cluster. */
@@ -27,10 +28,8 @@ public final class ClusterHealth {
         List<String> offline = new ArrayList<>();
         List<PartitionImage> leaderless = new ArrayList<>();
         List<String> underMinIsr = new ArrayList<>();
-        List<String> unreplicated = new ArrayList<>();
-        for (TopicImage topic : image.topics().values()) {
+        for (TopicImage topic : image.irregularTopics()) {
             ReplicationPolicy policy = image.policy(topic);
-            boolean oneReplica = false;
             for (int number = 0; number < topic.partitions(); number++) {
                 PartitionImage partition = topic.partition(number);
                 if (PartitionCounts.isOffline(partition)) {
@@ -39,11 +38,6 @@ public final class ClusterHealth {
                 } else if (PartitionCounts.isUnderMinIsr(partition, policy)) {
                     underMinIsr.add(topic.name() + "-" + number);
                 }
-                oneReplica |= partition.replicationFactor() == 1;
-            }
-
-            if (oneReplica && image.brokers().all().size() > 1) {
-                unreplicated.add(topic.name());
             }
         }
         add(troubles, "partitions without a leader", offline);
@@ -52,11 +46,13 @@ public final class ClusterHealth {
             troubles.add("these partitions are waiting for a node. " + remedy);
         }
         add(troubles, "partitions below min.insync.replicas", underMinIsr);
-        add(troubles, "topics with only one replica", unreplicated);
+        if (image.brokers().all().size() > 1) {
+            add(troubles, "topics with only one replica", image.topicIndex().unreplicated());
+        }
         return troubles;
     }
 
-    static void add(List<String> troubles, String kind, List<String> names) {
+    static void add(List<String> troubles, String kind, Collection<String> names) {
         if (!names.isEmpty()) {
             List<String> shown = names.stream().sorted().limit(NAMES_MAX).toList();
             int others = names.size() - shown.size();

@@ -15,16 +15,18 @@ public record PartitionCounts(
         long index, int replicas, int leaders, int underReplicated, int underMinIsr, int reassigning, int offline) {
 
     public static PartitionCounts of(ClusterImage image, int nodeId) {
-        int replicas = 0;
-        int leaders = 0;
+        int replicas = image.topicIndex().replicasOn(nodeId);
+        int leaders = image.topicIndex().preferredOn(nodeId);
         int underReplicated = 0;
         int underMinIsr = 0;
         int reassigning = 0;
         int offline = 0;
-        for (TopicImage topic : image.topics().values()) {
+        for (TopicImage topic : image.irregularTopics()) {
             ReplicationPolicy policy = image.policy(topic);
             for (PartitionImage partition : topic.partitionImages()) {
-                replicas += partition.hostedBy(nodeId) ? 1 : 0;
+                // The actual leader counts in place of the preferred one.
+                leaders -=
+                        partition.replicas().isEmpty() || partition.replicas().get(0) == nodeId ? 1 : 0;
                 offline += isOffline(partition) ? 1 : 0;
                 if (partition.ledBy(nodeId)) {
                     leaders++;

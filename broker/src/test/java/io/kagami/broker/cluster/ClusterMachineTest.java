@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecordCodec;
+import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.TopicChange;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -64,11 +65,25 @@ class ClusterMachineTest {
             create(number);
         }
         publish();
-        create(1000);
+        create(2 * Publication.RECORDS_MAX);
         publish();
 
         assertThat(topicCounts)
                 .containsExactly(Publication.RECORDS_MAX, Publication.RECORDS_MAX + 10, Publication.RECORDS_MAX + 11);
+    }
+
+    @Test
+    void updatesDoNotSplitABatchAndDoNotJoinACreationToADeletion() {
+        for (int number = 0; number < 100; number++) {
+            commit(new ClusterRecord.ProducerIdsAllocated(1));
+            create(number);
+            commit(new ReplicationChange.TruncationsApplied(1, -1, List.of()));
+        }
+        commit(new ClusterRecord.TopicDeleted(new Uuid(7, 1)));
+
+        publish();
+
+        assertThat(topicCounts).containsExactly(100, 99);
     }
 
     @Test

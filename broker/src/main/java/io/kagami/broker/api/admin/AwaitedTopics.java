@@ -5,6 +5,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.MirrorConfig;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.TopicSelector;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 
@@ -32,9 +33,7 @@ final class AwaitedTopics {
 
     /** A mirror runs until it has topics and all of them are stopped. */
     private static boolean isRunning(ClusterImage image, MirrorSpec mirror) {
-        List<TopicImage> topics = image.topics().values().stream()
-                .filter(topic -> mirror.name().equals(topic.mirror()))
-                .toList();
+        Collection<TopicImage> topics = image.topicsOf(mirror.name()).values();
         return topics.isEmpty() || topics.stream().anyMatch(TopicImage::mirrored);
     }
 }

@@ -53,7 +53,8 @@ public final class Brokers {
     }
 
     public boolean isActive(int id) {
-        return isBroker(id) && !nodes.get(id).fenced();
+        BrokerImage node = nodes.get(id);
+        return node != null && node.registration().broker() && !node.fenced();
     }
 
     /** The node's current epoch, or -1 if it is not registered. */

@@ -2,8 +2,10 @@ package io.kagami.broker.core.cluster;
 
 import java.util.AbstractMap;
 import java.util.AbstractSet;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Collections;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -13,24 +15,55 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * An immutable hash map whose {@link #with} and {@link #without} share all but one chunk with the original: a change of a map of 10,000
- * entries copies an array of 1,024 references and one chunk of about ten entries. No order. No null keys or values.
+ * An immutable hash trie whose leaves are small maps, the chunks. {@link #with} and {@link #without} copy one chunk and the path to it, and
+ * share the rest with the original. No order. No null keys or values.
  */
+@SuppressWarnings("ReferenceEquality") // identity shows what two versions share
 final class ChunkedMap<K, V> extends AbstractMap<K, V> {
-    private static final int CHUNKS = 1024;
-    private static final ChunkedMap<Object, Object> EMPTY = new ChunkedMap<>(emptyChunks(), 0);
+    private static final int BITS = 4;
+    private static final int BRANCHES = 1 << BITS;
+    private static final int DEPTH_MAX = Integer.SIZE / BITS;
+    /** A larger chunk is split, unless its keys have the same hash. */
+    private static final int CHUNK_MAX = 12;
 
-    private final Map<K, V>[] chunks;
+    private static final ChunkedMap<Object, Object> EMPTY = new ChunkedMap<>(Map.of(), null, 0);
+
+    /** Exactly one of {@code chunk} and {@code branches} is null. */
+    private final Map<K, V> chunk;
+
+    private final List<ChunkedMap<K, V>> branches;
     private final int size;
 
-    private ChunkedMap(Map<K, V>[] chunks, int size) {
-        this.chunks = chunks;
+    private ChunkedMap(Map<K, V> chunk, List<ChunkedMap<K, V>> branches, int size) {
+        this.chunk = chunk;
+        this.branches = branches;
         this.size = size;
     }
 
     @SuppressWarnings("unchecked")
     static <K, V> ChunkedMap<K, V> empty() {
         return (ChunkedMap<K, V>) EMPTY;
+    }
+
+    static <K, V> ChunkedMap<K, V> from(Map<K, V> entries) {
+        return node(new HashMap<>(entries), 0);
+    }
+
+    /** Takes ownership of the entries. */
+    private static <K, V> ChunkedMap<K, V> node(Map<K, V> entries, int depth) {
+        if (entries.size() <= CHUNK_MAX || depth == DEPTH_MAX) {
+            return entries.isEmpty() ? empty() : new ChunkedMap<>(entries, null, entries.size());
+        }
+        List<ChunkedMap<K, V>> branches = new ArrayList<>(Collections.nCopies(BRANCHES, empty()));
+        entries.forEach((key, value) -> {
+            int branch = branchOf(key.hashCode(), depth);
+            branches.set(branch, branches.get(branch).changed(key, value, depth + 1));
+        });
+        return new ChunkedMap<>(null, branches, entries.size());
+    }
+
+    private static int branchOf(int hash, int depth) {
+        return ((hash * 0x9E3779B9) << (depth * BITS)) >>> (Integer.SIZE - BITS);
     }
 
     @Override
@@ -40,7 +73,16 @@ final class ChunkedMap<K, V> extends AbstractMap<K, V> {
 
     @Override
     public V get(Object key) {
-        return key == null ? null : chunks[chunkOf(key)].get(key);
+        return key == null ? null : find(key, 0);
+    }
+
+    private V find(Object key, int ownDepth) {
+        int hash = key.hashCode();
+        ChunkedMap<K, V> node = this;
+        for (int depth = ownDepth; node.chunk == null; depth++) {
+            node = node.branches.get(branchOf(hash, depth));
+        }
+        return node.chunk.get(key);
     }
 
     @Override
@@ -49,58 +91,70 @@ final class ChunkedMap<K, V> extends AbstractMap<K, V> {
     }
 
     ChunkedMap<K, V> with(K key, V value) {
-        int chunk = chunkOf(key);
-        Map<K, V> changed = new HashMap<>(chunks[chunk]);
-        boolean added = changed.put(key, value) == null;
-        return replaced(chunk, changed, added ? 1 : 0);
+        return changed(key, Objects.requireNonNull(value), 0);
     }
 
     ChunkedMap<K, V> without(K key) {
-        int chunk = chunkOf(key);
-        if (!chunks[chunk].containsKey(key)) {
-            return this;
-        }
-        Map<K, V> changed = new HashMap<>(chunks[chunk]);
-        changed.remove(key);
-        return replaced(chunk, changed, -1);
+        return changed(key, null, 0);
     }
 
-    /** The keys whose values differ. Chunks that both maps share are skipped. */
-    @SuppressWarnings("ReferenceEquality") // identity is what makes the comparison cheap
+    /** A null value removes the key. Returns this node if nothing changes. */
+    private ChunkedMap<K, V> changed(K key, V value, int depth) {
+        if (chunk != null) {
+            if (chunk.get(key) == value) {
+                return this;
+            }
+            Map<K, V> copy = size == 0 ? new HashMap<>(2) : new HashMap<>(chunk);
+            if (value == null) {
+                copy.remove(key);
+            } else {
+                copy.put(key, value);
+            }
+            return node(copy, depth);
+        }
+        int branch = branchOf(key.hashCode(), depth);
+        ChunkedMap<K, V> before = branches.get(branch);
+        ChunkedMap<K, V> after = before.changed(key, value, depth + 1);
+        if (after == before) {
+            return this;
+        }
+        List<ChunkedMap<K, V>> copy = new ArrayList<>(branches);
+        copy.set(branch, after);
+        int newSize = size - before.size + after.size;
+        return newSize == 0 ? empty() : new ChunkedMap<>(null, copy, newSize);
+    }
+
+    /** The keys whose values differ. Nodes that both maps share are skipped. */
     static <K, V> List<K> changedKeys(Map<K, V> before, Map<K, V> after) {
         List<K> keys = new ArrayList<>();
-        if (before == after) {
-            return keys;
-        }
-        if (before instanceof ChunkedMap<K, V> old && after instanceof ChunkedMap<K, V> now) {
-            for (int i = 0; i < CHUNKS; i++) {
-                if (old.chunks[i] != now.chunks[i]) {
-                    compare(old.chunks[i], now.chunks[i], keys);
-                }
-            }
-        } else {
-            compare(before, after, keys);
-        }
+        compare(
+                before instanceof ChunkedMap<K, V> old ? old : from(before),
+                after instanceof ChunkedMap<K, V> now ? now : from(after),
+                0,
+                keys);
         return keys;
     }
 
-    private static <K, V> void compare(Map<K, V> before, Map<K, V> after, List<K> changed) {
+    private static <K, V> void compare(ChunkedMap<K, V> before, ChunkedMap<K, V> after, int depth, List<K> changed) {
+        if (before == after) {
+            return;
+        }
+        if (before.chunk == null && after.chunk == null) {
+            for (int i = 0; i < BRANCHES; i++) {
+                compare(before.branches.get(i), after.branches.get(i), depth + 1, changed);
+            }
+            return;
+        }
         before.forEach((key, value) -> {
-            if (!Objects.equals(value, after.get(key))) {
+            if (!Objects.equals(value, after.find(key, depth))) {
                 changed.add(key);
             }
         });
-        for (K key : after.keySet()) {
-            if (!before.containsKey(key)) {
+        after.forEach((key, value) -> {
+            if (before.find(key, depth) == null) {
                 changed.add(key);
             }
-        }
-    }
-
-    private ChunkedMap<K, V> replaced(int chunk, Map<K, V> changed, int grown) {
-        Map<K, V>[] copy = chunks.clone();
-        copy[chunk] = changed.isEmpty() ? Map.of() : changed;
-        return new ChunkedMap<>(copy, size + grown);
+        });
     }
 
     @Override
@@ -113,22 +167,28 @@ final class ChunkedMap<K, V> extends AbstractMap<K, V> {
 
             @Override
             public Iterator<Entry<K, V>> iterator() {
-                return new Entries();
+                return new Entries<>(ChunkedMap.this);
             }
         };
     }
 
-    private final class Entries implements Iterator<Entry<K, V>> {
-        private int nextChunk;
-        private Iterator<Entry<K, V>> inChunk = Map.<K, V>of().entrySet().iterator();
+    private static final class Entries<K, V> implements Iterator<Entry<K, V>> {
+        private final Deque<ChunkedMap<K, V>> unvisited = new ArrayDeque<>();
+        private Iterator<Entry<K, V>> inChunk = Collections.emptyIterator();
+
+        Entries(ChunkedMap<K, V> root) {
+            unvisited.push(root);
+        }
 
         @Override
         public boolean hasNext() {
-            while (size > 0 && !inChunk.hasNext() && nextChunk < CHUNKS) {
-                while (nextChunk < CHUNKS - 1 && chunks[nextChunk].isEmpty()) {
-                    nextChunk++;
+            while (!inChunk.hasNext() && !unvisited.isEmpty()) {
+                ChunkedMap<K, V> node = unvisited.pop();
+                if (node.chunk == null) {
+                    node.branches.forEach(unvisited::push);
+                } else if (node.size > 0) {
+                    inChunk = node.chunk.entrySet().iterator();
                 }
-                inChunk = chunks[nextChunk++].entrySet().iterator();
             }
             return inChunk.hasNext();
         }
@@ -141,17 +201,5 @@ final class ChunkedMap<K, V> extends AbstractMap<K, V> {
             Entry<K, V> entry = inChunk.next();
             return Map.entry(entry.getKey(), entry.getValue());
         }
-    }
-
-    private static int chunkOf(Object key) {
-        int hash = key.hashCode() * 0x9E3779B9;
-        return hash >>> 22;
-    }
-
-    @SuppressWarnings("unchecked")
-    private static Map<Object, Object>[] emptyChunks() {
-        Map<Object, Object>[] chunks = (Map<Object, Object>[]) new Map<?, ?>[CHUNKS];
-        Arrays.fill(chunks, Map.of());
-        return chunks;
     }
 }

@@ -1,6 +1,7 @@
 package io.kagami.broker.core.cluster;
 
 import io.kagami.mirror.MirrorSpec;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
@@ -20,7 +21,21 @@ public interface ClusterImage {
     Optional<TopicImage> topic(Uuid id);
 
     /** Of all topics together. */
-    int partitions();
+    default int partitions() {
+        return topicIndex().partitions();
+    }
+
+    TopicIndex topicIndex();
+
+    /** The mirror's topics by name, including stopped ones. It is the same instance until one of them changes. */
+    default Map<String, TopicImage> topicsOf(String mirror) {
+        return topicIndex().topicsOf(mirror);
+    }
+
+    /** In all other topics, every partition has a full ISR, its preferred leader and no reassignment. */
+    default List<TopicImage> irregularTopics() {
+        return topicIndex().irregular().stream().map(topics()::get).toList();
+    }
 
     Map<String, MirrorSpec> mirrors();
 

@@ -319,7 +319,7 @@ public final class ClusterRules {
         if (!state.mirrors().containsKey(record.name())) {
             return unknownMirror(record.name());
         }
-        List<String> active = state.topicsOf(record.name()).stream()
+        List<String> active = state.topicsOf(record.name()).values().stream()
                 .filter(topic -> topic.mirrored() || stopping(state, topic))
                 .map(TopicImage::name)
                 .sorted()

@@ -29,7 +29,6 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.acl.AclOwners;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,11 +57,12 @@ public final class ClusterState implements ClusterImage {
     /** Topic name by itself with dots as underscores; at most one topic may have each, beside one of the broker's own. */
     private final ChunkedMap<String, String> namesByLikeness;
 
-    private final ChunkedMap<Uuid, RetiredTopic> retired;
+    private final TopicIndex topicIndex;
+    private final RetiredTopics retired;
     private final Map<String, MirrorSpec> mirrors;
-    private final Map<String, Map<String, String>> brokerConfigs;
-    private final Map<String, Map<String, String>> groupConfigs;
-    private final Map<String, Map<String, String>> subscriptions;
+    private final ChunkedMap<String, Map<String, String>> brokerConfigs;
+    private final ChunkedMap<String, Map<String, String>> groupConfigs;
+    private final ChunkedMap<String, Map<String, String>> subscriptions;
     private final SecurityState security;
     private final Brokers brokers;
     private final long nextProducerId;
@@ -70,15 +70,13 @@ public final class ClusterState implements ClusterImage {
     private final Incidents incidents;
     private final OperationTable operations;
 
-    /** Counted when it is first asked for, maybe by several threads: each new topic of a request asks again. */
-    private int partitions = -1;
-
     private ClusterState(Change change) {
         this.index = change.index;
         this.clusterId = change.clusterId;
         this.topics = change.topics;
         this.names = change.names;
         this.namesByLikeness = change.namesByLikeness;
+        this.topicIndex = change.topicIndex;
         this.retired = change.retired;
         this.mirrors = change.mirrors;
         this.brokerConfigs = change.brokerConfigs;
@@ -112,13 +110,8 @@ public final class ClusterState implements ClusterImage {
     }
 
     @Override
-    public int partitions() {
-        int known = partitions;
-        if (known < 0) {
-            known = topics().values().stream().mapToInt(TopicImage::partitions).sum();
-            partitions = known;
-        }
-        return known;
+    public TopicIndex topicIndex() {
+        return topicIndex;
     }
 
     @Override
@@ -133,7 +126,7 @@ public final class ClusterState implements ClusterImage {
 
     @Override
     public Map<Uuid, RetiredTopic> retired() {
-        return retired;
+        return retired.byId();
     }
 
     @Override
@@ -181,10 +174,6 @@ public final class ClusterState implements ClusterImage {
         return operations;
     }
 
-    List<TopicImage> topicsOf(String mirror) {
-        return topics.values().stream().filter(t -> mirror.equals(t.mirror())).toList();
-    }
-
     @Override
     public Optional<String> topicLike(String name) {
         return Optional.ofNullable(namesByLikeness.get(likeness(name)));
@@ -217,12 +206,12 @@ public final class ClusterState implements ClusterImage {
             Incidents incidents,
             OperationTable operations) {
         Change change = new Change(EMPTY, index);
-        retired.forEach((id, topic) -> change.retired = change.retired.with(id, topic));
+        change.retired = RetiredTopics.of(retired);
         change.clusterId = clusterId;
         change.nextProducerId = nextProducerId;
-        change.brokerConfigs = Map.copyOf(brokerConfigs);
-        change.groupConfigs = Map.copyOf(groupConfigs);
-        change.subscriptions = Map.copyOf(subscriptions);
+        change.brokerConfigs = ChunkedMap.from(brokerConfigs);
+        change.groupConfigs = ChunkedMap.from(groupConfigs);
+        change.subscriptions = ChunkedMap.from(subscriptions);
         change.security = security;
         change.brokers = brokers;
         change.producerIdsPassed = producerIdsPassed;
@@ -244,11 +233,12 @@ public final class ClusterState implements ClusterImage {
         private ChunkedMap<String, TopicImage> topics = ChunkedMap.empty();
         private ChunkedMap<Uuid, String> names = ChunkedMap.empty();
         private ChunkedMap<String, String> namesByLikeness = ChunkedMap.empty();
-        private ChunkedMap<Uuid, RetiredTopic> retired = ChunkedMap.empty();
+        private TopicIndex topicIndex = TopicIndex.EMPTY;
+        private RetiredTopics retired = RetiredTopics.NONE;
         private Map<String, MirrorSpec> mirrors = Map.of();
-        private Map<String, Map<String, String>> brokerConfigs = Map.of();
-        private Map<String, Map<String, String>> groupConfigs = Map.of();
-        private Map<String, Map<String, String>> subscriptions = Map.of();
+        private ChunkedMap<String, Map<String, String>> brokerConfigs = ChunkedMap.empty();
+        private ChunkedMap<String, Map<String, String>> groupConfigs = ChunkedMap.empty();
+        private ChunkedMap<String, Map<String, String>> subscriptions = ChunkedMap.empty();
         private SecurityState security = SecurityState.EMPTY;
         private Brokers brokers = Brokers.NONE;
         private long nextProducerId;
@@ -266,6 +256,7 @@ public final class ClusterState implements ClusterImage {
             this.topics = from.topics;
             this.names = from.names;
             this.namesByLikeness = from.namesByLikeness;
+            this.topicIndex = from.topicIndex;
             this.retired = from.retired;
             this.mirrors = from.mirrors;
             this.brokerConfigs = from.brokerConfigs;
@@ -405,7 +396,9 @@ public final class ClusterState implements ClusterImage {
         }
 
         private void put(TopicImage topic) {
-            if (!topics.containsKey(topic.name())) {
+            TopicImage before = topics.get(topic.name());
+            topicIndex = topicIndex.updated(before, topic);
+            if (before == null) {
                 names = names.with(topic.id(), topic.name());
                 namesByLikeness = namesByLikeness.with(likeness(topic.name()), topic.name());
             }
@@ -425,18 +418,13 @@ public final class ClusterState implements ClusterImage {
         }
 
         private void retire(TopicImage topic) {
-            if (retired.size() >= RETIRED_MAX) {
-                retired.entrySet().stream()
-                        .min(Comparator.comparingLong(entry -> entry.getValue().index()))
-                        .ifPresent(oldest -> retired = retired.without(oldest.getKey()));
-            }
             int epoch = topic.leaderEpochs().stream().max(Integer::compare).orElse(0);
             retired = retired.with(topic.id(), new RetiredTopic(topic.name(), index, epoch));
         }
 
         /** First leader epochs of a topic; one that comes back with its id goes on above those that clients have seen. */
         private List<Integer> aboveThoseBefore(TopicCreated created) {
-            RetiredTopic before = retired.get(created.id());
+            RetiredTopic before = retired.byId().get(created.id());
             if (before == null) {
                 return List.copyOf(created.leaderEpochs());
             }
@@ -447,6 +435,7 @@ public final class ClusterState implements ClusterImage {
         }
 
         private void delete(TopicImage topic) {
+            topicIndex = topicIndex.updated(topic, null);
             topics = topics.without(topic.name());
             names = names.without(topic.id());
             if (topic.name().equals(namesByLikeness.get(likeness(topic.name())))) {
@@ -489,9 +478,9 @@ public final class ClusterState implements ClusterImage {
         }
 
         private void finishRestores(RestoresFinished record) {
-            Set<Uuid> ids = Set.copyOf(record.ids());
-            for (TopicImage topic : topics.values()) {
-                if (ids.contains(topic.id()) && topic.desiredIndex() <= record.desiredIndex()) {
+            for (Uuid id : record.ids()) {
+                TopicImage topic = topic(id);
+                if (topic != null && topic.desiredIndex() <= record.desiredIndex()) {
                     put(withMirror(
                             topic,
                             topic.mirror(),
@@ -510,13 +499,11 @@ public final class ClusterState implements ClusterImage {
         }
 
         private void deleteMirror(String name) {
-            for (TopicImage topic : topics.values()) {
-                if (name.equals(topic.mirror())) {
-                    put(withMirror(topic, null, null, Uuid.ZERO_UUID, 0, Set.of())
-                            .mapPartitions(partition -> partition.with(partition
-                                    .mirroring()
-                                    .released(partition.mirroring().releasedAtMs()))));
-                }
+            for (TopicImage topic : topicIndex.topicsOf(name).values()) {
+                put(withMirror(topic, null, null, Uuid.ZERO_UUID, 0, Set.of())
+                        .mapPartitions(partition -> partition.with(partition
+                                .mirroring()
+                                .released(partition.mirroring().releasedAtMs()))));
             }
             Map<String, MirrorSpec> changed = new HashMap<>(mirrors);
             changed.remove(name);
@@ -524,12 +511,10 @@ public final class ClusterState implements ClusterImage {
         }
 
         /** Of one of many; whoever has no settings left is not in the map. */
-        private static Map<String, Map<String, String>> changed(
-                Map<String, Map<String, String>> before, String name, Map<String, String> changes) {
-            Map<String, Map<String, String>> all = new HashMap<>(before);
-            all.put(name, changed(all.getOrDefault(name, Map.of()), changes));
-            all.values().removeIf(Map::isEmpty);
-            return Map.copyOf(all);
+        private static ChunkedMap<String, Map<String, String>> changed(
+                ChunkedMap<String, Map<String, String>> all, String name, Map<String, String> changes) {
+            Map<String, String> configs = changed(all.getOrDefault(name, Map.of()), changes);
+            return configs.isEmpty() ? all.without(name) : all.with(name, configs);
         }
 
         private static Map<String, String> changed(Map<String, String> before, Map<String, String> changes) {

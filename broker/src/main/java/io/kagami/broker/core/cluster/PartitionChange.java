@@ -359,11 +359,22 @@ final class PartitionChange {
     }
 
     private List<Integer> replicasThat(IntPredicate test) {
-        return replicas.stream().filter(test::test).toList();
+        return filter(replicas, test);
     }
 
     private static List<Integer> minus(List<Integer> all, Collection<Integer> removed) {
-        return all.stream().filter(id -> !removed.contains(id)).toList();
+        return all.isEmpty() || removed.isEmpty() ? all : filter(all, id -> !removed.contains(id));
+    }
+
+    /** Returns the same list if all pass: this runs for every partition when a broker is fenced, and the images share the list. */
+    private static List<Integer> filter(List<Integer> all, IntPredicate test) {
+        List<Integer> kept = new ArrayList<>(all.size());
+        for (int i = 0; i < all.size(); i++) {
+            if (test.test(all.get(i))) {
+                kept.add(all.get(i));
+            }
+        }
+        return kept.size() == all.size() ? all : List.copyOf(kept);
     }
 
     private static List<Integer> plus(List<Integer> all, List<Integer> added) {

@@ -84,7 +84,7 @@ public record PartitionImage(
         offline = List.copyOf(offline);
         lastRemoved = List.copyOf(lastRemoved);
         lost = List.copyOf(lost);
-        logEnds = Map.copyOf(logEnds);
+        logEnds = logEnds.isEmpty() ? Map.of() : Map.copyOf(logEnds);
     }
 
     /** A new partition: its replicas are all empty, so all are in sync and the first one leads. */

@@ -21,7 +21,7 @@ public final class Balancing {
 
     public static Optional<LeadersElected> preferredLeaders(ClusterImage image) {
         List<PartitionId> displaced = new ArrayList<>();
-        for (TopicImage topic : image.topics().values()) {
+        for (TopicImage topic : image.irregularTopics()) {
             for (int i = 0; i < topic.partitions(); i++) {
                 PartitionImage partition = topic.partition(i);
                 if (partition.replicas().size() > 1

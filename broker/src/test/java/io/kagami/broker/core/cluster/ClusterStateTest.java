@@ -421,6 +421,7 @@ class ClusterStateTest {
         Map<Integer, String> beforeModel = Map.of();
         for (int i = 0; i < 5000; i++) {
             int key = random.nextInt(700);
+            ChunkedMap<Integer, String> last = map;
             if (random.nextInt(3) == 0) {
                 map = map.without(key);
                 model.remove(key);
@@ -428,6 +429,8 @@ class ClusterStateTest {
                 map = map.with(key, "v" + i);
                 model.put(key, "v" + i);
             }
+            assertThat(ChunkedMap.changedKeys(last, map))
+                    .isEqualTo(last.containsKey(key) || map.containsKey(key) ? List.of(key) : List.of());
             if (i == 2500) {
                 before = map;
                 beforeModel = Map.copyOf(model);

@@ -8,6 +8,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
+import io.kagami.broker.metrics.PartitionCounts;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -57,7 +58,24 @@ public final class TestCluster {
         state = ClusterSnapshot.decode(ClusterSnapshot.encode(applied.state()));
         assertThat(state.topics()).isEqualTo(applied.state().topics());
         assertThat(state.brokers()).isEqualTo(applied.state().brokers());
+        requireIndexMatchesTopics(applied.state());
         return applied.refusal();
+    }
+
+    private static void requireIndexMatchesTopics(ClusterState state) {
+        List<PartitionImage> all = state.topics().values().stream()
+                .flatMap(topic -> topic.partitionImages().stream())
+                .toList();
+        assertThat(state.partitions()).isEqualTo(all.size());
+        for (BrokerImage node : state.brokers().nodes()) {
+            PartitionCounts counts = PartitionCounts.of(state, node.id());
+            assertThat(all.stream().filter(each -> each.hostedBy(node.id()))).hasSize(counts.replicas());
+            assertThat(all.stream().filter(each -> each.ledBy(node.id()))).hasSize(counts.leaders());
+        }
+        for (String mirror : state.mirrors().keySet()) {
+            assertThat(state.topics().values().stream().filter(topic -> mirror.equals(topic.mirror())))
+                    .containsExactlyInAnyOrderElementsOf(state.topicsOf(mirror).values());
+        }
     }
 
     public TestCluster withTopic(String name, int minIsr, Integer... replicas) {

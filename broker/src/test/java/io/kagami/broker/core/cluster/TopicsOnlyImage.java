@@ -7,8 +7,12 @@ import org.apache.kafka.common.Uuid;
 /** Metadata that has no registered nodes, dynamic configs, ACLs or incidents. */
 public interface TopicsOnlyImage extends ClusterImage {
     @Override
-    default int partitions() {
-        return topics().values().stream().mapToInt(TopicImage::partitions).sum();
+    default TopicIndex topicIndex() {
+        TopicIndex index = TopicIndex.EMPTY;
+        for (TopicImage topic : topics().values()) {
+            index = index.updated(null, topic);
+        }
+        return index;
     }
 
     @Override
