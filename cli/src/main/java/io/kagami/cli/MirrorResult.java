@@ -1,6 +1,7 @@
 package io.kagami.cli;
 
 import io.kagami.cli.view.Json;
+import io.kagami.cli.view.LossTable;
 import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
@@ -10,12 +11,15 @@ import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -55,7 +59,7 @@ record MirrorResult(
                                             + sentence(lowerCase, done)
                                     : sentence(verb, done))
                     .forEach(screen.out()::println);
-            notes(done).forEach(screen.out()::println);
+            losses(done).orElseGet(() -> notes(done)).forEach(screen.out()::println);
         } else if (!json && ok) {
             screen.err().println("No topic matches; none was " + lowerCase + " in mirror " + mirror + ".");
         }
@@ -104,6 +108,23 @@ record MirrorResult(
                 response.topics().stream().filter(topic -> topic.errorCode() != 0),
                 prefix,
                 topic -> Stream.of(Wire.sentence(topic.errorCode(), topic.errorMessage())));
+    }
+
+    /** Replaces the notes of a failover when there are too many, because the first few could omit the largest loss. */
+    private Optional<List<String>> losses(List<TopicResult> done) {
+        TopicNotes notes = new TopicNotes();
+        Map<String, FailoverLoss> losses = new LinkedHashMap<>();
+        done.forEach(topic -> {
+            notes.add(topic.topic(), topic.errorMessage());
+            losses.put(topic.topic(), topic.loss());
+        });
+        if (everyTopic || !notes.isTruncated() || losses.containsValue(null)) {
+            return Optional.empty();
+        }
+        String details =
+                "For group offsets and differences, run: " + CommandText.of("kagami mirrors receipt {mirror}", mirror);
+        return Optional.of(Stream.concat(LossTable.lines(screen, losses).stream(), Stream.of(details))
+                .toList());
     }
 
     private List<String> notes(List<TopicResult> done) {

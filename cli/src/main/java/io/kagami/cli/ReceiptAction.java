@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code kagami mirrors receipt}: the last failover of each topic. */
@@ -28,6 +29,9 @@ final class ReceiptAction extends MirrorAction {
 
     @Mixin
     private TopicOptions selection;
+
+    @Option(names = "--by-partition", description = "Show the offsets of every partition.")
+    private boolean byPartition;
 
     ReceiptAction(Screen screen, Clusters clusters) {
         super(screen, clusters);
@@ -51,6 +55,8 @@ final class ReceiptAction extends MirrorAction {
             screen.err()
                     .println("No failover report: no " + (selection.isAll() ? "" : "selected ") + "topic of mirror "
                             + mirror + " has been stopped.");
+        } else if (screen.live() && !byPartition) {
+            print(ReceiptSummary.lines(screen, mirror, last));
         } else {
             print(LedgerRows.receipts(last.values()).lines());
             last.forEach((topic, receipt) -> {

@@ -10,9 +10,11 @@ import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.AnswerLost;
+import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.StatusCode;
 import java.io.IOException;
@@ -190,6 +192,45 @@ class MirrorSubcommandsTest {
         assertThat(shell.err()).contains("stuck", "REQUEST_TIMED_OUT");
         assertThat(run("failover m --topics all --json")).isOne();
         assertThat(shell.out()).contains("t499");
+    }
+
+    @Test
+    void aLargeFailoverNamesTheLargestLosses() {
+        respond(
+                PrivateApi.STOP_MIRROR_TOPICS,
+                IntStream.range(0, 500)
+                        .mapToObj(i -> new TopicResult(
+                                "t" + i,
+                                (short) 0,
+                                "lag " + i,
+                                List.of(),
+                                new FailoverLoss(1, false, i, i != 7, 1500, 0))));
+        assertThat(run("failover m --topics all")).isZero();
+        assertThat(shell.out()).containsSubsequence("124750+", "t499", "t498", "490 more topics");
+        assertThat(shell.out().lines()).hasSizeLessThan(20);
+        assertThat(run("--stop --mirror m --topics all")).isZero();
+        assertThat(shell.out()).hasLineCount(501);
+    }
+
+    @Test
+    void aReceiptInATerminalFitsOneScreen() {
+        String receipt =
+                """
+                {"topic":"t#","stoppedAtMs":0,"offsetsAgeMs":#000,"differences":["no ACLs"],
+                 "partitions":[{"recordsBehind":#,"msBehind":#000,"sourceEndAgeMs":0,"sourceSilent":true}]}""";
+        List<String> receipts = IntStream.rangeClosed(1, 50)
+                .mapToObj(i -> receipt.replace("#", String.valueOf(i)))
+                .toList();
+        shell.cluster.answers.put(
+                PrivateApi.READ_MIRROR_LEDGER, new ReadMirrorLedgerResponse((short) 0, null, receipts, -1, List.of()));
+        shell.live = true;
+        assertThat(run("receipt m")).as(shell::err).isZero();
+        assertThat(shell.out())
+                .containsSubsequence("1275+", "t50", "t49", "50.0 s")
+                .containsOnlyOnce("no ACLs");
+        assertThat(shell.out().lines()).hasSizeLessThan(24).allMatch(line -> line.length() <= 80);
+        assertThat(run("receipt m --by-partition")).isZero();
+        assertThat(shell.out().lines()).hasSizeGreaterThan(50);
     }
 
     @Test

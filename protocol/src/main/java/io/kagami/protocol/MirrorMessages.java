@@ -3,6 +3,7 @@ package io.kagami.protocol;
 import io.kagami.protocol.Layout.Inline;
 import io.kagami.protocol.Layout.Nullable;
 import io.kagami.protocol.Layout.Tag;
+import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.SyncNotes;
@@ -202,9 +203,20 @@ public final class MirrorMessages {
         }
     }
 
-    /** @param errorMessage null, or with error code 0 what there is to say of a success */
+    /**
+     * @param errorMessage null, or with error code 0 what there is to say of a success
+     * @param loss of a topic that has failed over; null in other results, and in a stored one
+     */
     public record TopicResult(
-            String topic, short errorCode, @Nullable String errorMessage, @Tag(0) List<Notice> causes) {
+            String topic,
+            short errorCode,
+            @Nullable String errorMessage,
+            @Tag(0) List<Notice> causes,
+            @Tag(1) FailoverLoss loss) {
+        public TopicResult(String topic, short errorCode, String errorMessage, List<Notice> causes) {
+            this(topic, errorCode, errorMessage, causes, null);
+        }
+
         public TopicResult(String topic, short errorCode, String errorMessage) {
             this(topic, errorCode, errorMessage, List.of());
         }

@@ -19,6 +19,10 @@ public final class TopicNotes {
         topicsByNote.computeIfAbsent(note, key -> new ArrayList<>()).add(topic);
     }
 
+    public boolean isTruncated() {
+        return topicsByNote.size() > NOTES_MAX;
+    }
+
     /** The most common note comes first, and then the exceptions, the rarest first. */
     public List<String> lines(String prefix) {
         List<Map.Entry<String, List<String>>> notes = new ArrayList<>(topicsByNote.entrySet());
@@ -31,7 +35,7 @@ public final class TopicNotes {
                 .limit(NOTES_MAX)
                 .forEach(note -> lines.add(
                         prefix + Printable.text(names(note.getValue())) + ": " + Printable.text(note.getKey())));
-        if (notes.size() > NOTES_MAX) {
+        if (isTruncated()) {
             lines.add("  and " + (notes.size() - NOTES_MAX) + " more; --json lists all");
         }
         return lines;

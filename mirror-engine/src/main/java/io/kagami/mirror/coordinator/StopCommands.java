@@ -13,6 +13,7 @@ import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.FailoverLosses;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.Syncs;
@@ -255,7 +256,12 @@ final class StopCommands {
             String line = ReceiptText.line(receipt);
             String before = "the topic was already stopped at "
                     + Instant.ofEpochMilli(receipt.stoppedAtMs()).truncatedTo(ChronoUnit.SECONDS) + ": ";
-            return new TopicResult(name, (short) 0, operation.precedes(topic.get()) ? line : before + line);
+            return new TopicResult(
+                    name,
+                    (short) 0,
+                    operation.precedes(topic.get()) ? line : before + line,
+                    List.of(),
+                    FailoverLosses.of(receipt));
         }
         if (topic.isEmpty()) {
             return TopicResults.ok(name);

@@ -7,8 +7,6 @@ import java.util.List;
 
 /** Derives a topic's {@link FailoverLoss} from its receipt, or from its partitions before a failover. */
 public final class FailoverLosses {
-    /** An older end offset may hide records of a source that hangs, or of a paused topic. */
-    private static final long CURRENT_MS = 10_000;
 
     private FailoverLosses() {}
 
@@ -20,7 +18,7 @@ public final class FailoverLosses {
                         Math.max(0, part.recordsBehind()),
                         part.recordsBehind() >= 0
                                 && !part.sourceSilent()
-                                && (receipt.drained() || part.sourceEndAgeMs() <= CURRENT_MS),
+                                && (receipt.drained() || part.sourceEndAgeMs() <= FailoverLoss.CURRENT_MS),
                         part.msBehind(),
                         part.aborted().size()))
                 .reduce(FailoverLoss::plus)
@@ -45,7 +43,7 @@ public final class FailoverLosses {
                 -1,
                 false,
                 fetch.mirroredEnd() < 0 ? 0 : Math.max(0, end.offset() - fetch.mirroredEnd()),
-                fetch.lag() >= 0 && nowMs - end.measuredAtMs() <= CURRENT_MS,
+                fetch.lag() >= 0 && nowMs - end.measuredAtMs() <= FailoverLoss.CURRENT_MS,
                 completeAtMs < 0 ? -1 : Math.max(0, nowMs - completeAtMs),
                 0);
     }

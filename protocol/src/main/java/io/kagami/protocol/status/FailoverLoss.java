@@ -12,6 +12,9 @@ package io.kagami.protocol.status;
 public record FailoverLoss(long stoppedAtMs, boolean drained, long records, boolean exact, long windowMs, int aborted) {
     public static final FailoverLoss UNKNOWN = new FailoverLoss(-1, false, 0, false, -1, 0);
 
+    /** An older end offset may hide records of a source that hangs, or of a paused topic. */
+    public static final long CURRENT_MS = 10_000;
+
     /** The loss of both partitions or topics together. */
     public FailoverLoss plus(FailoverLoss other) {
         return new FailoverLoss(

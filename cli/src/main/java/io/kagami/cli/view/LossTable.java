@@ -1,0 +1,54 @@
+package io.kagami.cli.view;
+
+import io.kagami.protocol.status.FailoverLoss;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+
+/** What a failover has lost: the total, and the topics with the largest losses. */
+public final class LossTable {
+    public static final int TOPICS_MAX = 10;
+
+    private static final int NAME_COLUMNS = 36;
+
+    /** An unknown loss may be the largest, but a known one can be acted on. */
+    private static final Comparator<FailoverLoss> WORST_FIRST = Comparator.comparingLong(FailoverLoss::records)
+            .thenComparing(loss -> !loss.exact() && loss.windowMs() < 0)
+            .thenComparingInt(FailoverLoss::aborted)
+            .thenComparing(loss -> !loss.exact())
+            .thenComparingLong(FailoverLoss::windowMs)
+            .reversed();
+
+    private LossTable() {}
+
+    /** @param byTopic not empty */
+    public static List<String> lines(Screen screen, Map<String, FailoverLoss> byTopic) {
+        Table table = new Table("TOPIC", "RECORDS-BEHIND", "SECONDS-BEHIND", "ABORTED");
+        addRow(
+                table,
+                "(total of " + Numbers.of(byTopic.size(), "topic") + ")",
+                byTopic.values().stream().reduce(FailoverLoss::plus).orElseThrow());
+        byTopic.entrySet().stream()
+                .sorted(Map.Entry.comparingByValue(WORST_FIRST))
+                .limit(TOPICS_MAX)
+                .forEach(topic -> addRow(
+                        table, TextFit.abbreviate(topic.getKey(), NAME_COLUMNS, screen.unicode()), topic.getValue()));
+        List<String> lines = new ArrayList<>(table.lines());
+        if (byTopic.size() > TOPICS_MAX) {
+            lines.add("... and " + Numbers.of(byTopic.size() - TOPICS_MAX, "more topic") + "; --json lists all");
+        }
+        if (!byTopic.values().stream().allMatch(FailoverLoss::exact)) {
+            lines.add("A + means that the source may have had more records.");
+        }
+        return lines;
+    }
+
+    private static void addRow(Table table, String name, FailoverLoss loss) {
+        table.row(
+                name,
+                loss.records() + (loss.exact() ? "" : "+"),
+                loss.windowMs() < 0 ? Numbers.UNKNOWN : String.valueOf((loss.windowMs() + 999) / 1000),
+                loss.aborted());
+    }
+}
