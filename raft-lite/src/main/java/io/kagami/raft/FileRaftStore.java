@@ -16,12 +16,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The store in one directory: {@code state.raft} and {@code group.raft} ({@link StateFile}), {@code log-*.raft} ({@link Frames}), {@code snapshot-*.raft}
  * ({@link SnapshotFiles}), {@code peers*.raft} ({@link ProgressFiles}). Every small file is replaced atomically: written aside, forced, renamed, directory forced.
  */
 public final class FileRaftStore implements RaftStore {
+    private static final Logger LOG = LoggerFactory.getLogger(FileRaftStore.class);
     /** A log file is rolled beyond this; recovery reads one file at a time into memory. */
     private static final long LOG_FILE_BYTES = 32L << 20;
 
@@ -173,6 +176,12 @@ public final class FileRaftStore implements RaftStore {
     @Override
     public void saveSnapshot(Snapshot snapshot) {
         attempt("write a snapshot", () -> {
+            if (!disk.hasRoomFor(snapshot.state().length)) {
+                LOG.warn(
+                        "The metadata disk has no space for a snapshot of {} bytes. The log is kept instead; free some space",
+                        snapshot.state().length);
+                return null;
+            }
             snapshots.save(snapshot);
             log.rollNext();
             log.dropUpTo(snapshots.coveredTwice());

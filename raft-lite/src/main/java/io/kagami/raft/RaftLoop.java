@@ -1,6 +1,7 @@
 package io.kagami.raft;
 
 import io.kagami.raft.ProposalFailed.Reason;
+import io.kagami.raft.consensus.KeepAlive;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -25,6 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RaftLoop implements Raft {
     public static final String THREAD_NAME = "raft-loop";
+    public static final String KEEP_ALIVE_THREAD_NAME = "raft-keep-alive";
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftLoop.class);
     private static final String CLOSED = "the metadata log is closed";
@@ -43,9 +45,14 @@ public final class RaftLoop implements Raft {
      * What the loop runs on.
      *
      * @param thread one thread, which the loop shuts down when it ends
+     * @param keepAliveThread another one, likewise
      * @param random must not repeat the numbers of an earlier run of any node
      */
-    public record Host(ScheduledExecutorService thread, LongSupplier nanoTime, Random random) {}
+    public record Host(
+            ScheduledExecutorService thread,
+            ScheduledExecutorService keepAliveThread,
+            LongSupplier nanoTime,
+            Random random) {}
 
     private enum Kind {
         PROPOSAL,
@@ -77,6 +84,7 @@ public final class RaftLoop implements Raft {
     private Future<?> timer = CompletableFuture.completedFuture(null);
 
     private long drainDeadlineMs = Long.MAX_VALUE;
+    private boolean keepsAlive;
     /** Queued proposals and tasks. */
     private int requests;
 
@@ -116,7 +124,10 @@ public final class RaftLoop implements Raft {
             Consumer<Throwable> fatal) {
         ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1, task -> new Thread(task, THREAD_NAME));
         thread.setRemoveOnCancelPolicy(true);
-        return start(config, store, transport, machine, fatal, new Host(thread, System::nanoTime, new Random()));
+        ScheduledExecutorService keepAlive =
+                new ScheduledThreadPoolExecutor(1, task -> new Thread(task, KEEP_ALIVE_THREAD_NAME));
+        return start(
+                config, store, transport, machine, fatal, new Host(thread, keepAlive, System::nanoTime, new Random()));
     }
 
     /** As the other, on the given thread and clock. */
@@ -304,6 +315,7 @@ public final class RaftLoop implements Raft {
                 started.complete(null);
             }
             step();
+            startKeepAlive();
             if (drained()) {
                 end(CLOSED);
                 store.close();
@@ -316,6 +328,16 @@ public final class RaftLoop implements Raft {
             fail(failure);
         } finally {
             running = null;
+        }
+    }
+
+    /** A sole voter and an observer never need the thread. */
+    private void startKeepAlive() {
+        if (!keepsAlive && quorum().voter() && quorum().voters().size() > 1) {
+            keepsAlive = true;
+            host.keepAliveThread()
+                    .scheduleWithFixedDelay(
+                            replica::keepAlive, KeepAlive.PERIOD_MS, KeepAlive.PERIOD_MS, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -382,6 +404,7 @@ public final class RaftLoop implements Raft {
             ended = true;
             queue.drainTo(left);
             thread.shutdown();
+            host.keepAliveThread().shutdown();
         }
         replica.stop(cause);
         for (Input input : left) {

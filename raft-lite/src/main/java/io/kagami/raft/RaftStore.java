@@ -30,7 +30,7 @@ public interface RaftStore extends AutoCloseable {
     /** Replaces the whole log by a snapshot whose last entry the log does not contain. */
     void installSnapshot(Snapshot snapshot);
 
-    /** Saves a snapshot of a prefix of the log and drops what only older snapshots needed. */
+    /** Saves a snapshot of a prefix of the log and drops what only older snapshots needed. A full disk keeps the log instead. */
     void saveSnapshot(Snapshot snapshot);
 
     /** What {@link #savePeers} has stored, in which a node may appear more than once. */

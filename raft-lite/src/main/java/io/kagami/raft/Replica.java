@@ -2,6 +2,8 @@ package io.kagami.raft;
 
 import io.kagami.raft.ProposalFailed.Reason;
 import io.kagami.raft.consensus.Consensus;
+import io.kagami.raft.consensus.ConsensusMessage;
+import io.kagami.raft.consensus.KeepAlive;
 import io.kagami.raft.core.Decoder;
 import io.kagami.raft.core.HardState;
 import io.kagami.raft.core.Member;
@@ -35,7 +37,7 @@ import java.util.function.LongSupplier;
  * A whole node without a thread; its behaviour depends only on its inputs, its clock and its random numbers. A node is empty, an
  * observer or a member, and this class routes the inputs accordingly. The methods correspond to those of {@link Raft}.
  *
- * <p>Call {@link #work} after any group of inputs and at {@link #nextDeadlineMs}. Only {@link #quorum}, {@link #term} and
+ * <p>Call {@link #work} after any group of inputs and at {@link #nextDeadlineMs}. Only {@link #quorum}, {@link #term}, {@link #keepAlive} and
  * {@link #appliedIndex} are thread-safe. After an exception, only {@link #stop} may be called. The caller closes the store.
  */
 public final class Replica {
@@ -56,6 +58,7 @@ public final class Replica {
     private final VoterChanges voterChanges;
     private final PeerProgress peers;
     private final QuorumLog log;
+    private final KeepAlive keepAlive;
 
     /** As of the last change of the seat; a member's term and vote are kept by its consensus. */
     private HardState state = HardState.INITIAL;
@@ -107,6 +110,7 @@ public final class Replica {
                 config.self(), applied, handover, new Replacements(links, machine::accepts), links, clockMs);
         peers = new PeerProgress(store, clockMs);
         log = new QuorumLog(clockMs);
+        keepAlive = new KeepAlive(clockMs);
     }
 
     /** Loads the store. On return, a sole voter leads and has applied its whole log. */
@@ -227,6 +231,11 @@ public final class Replica {
         voterChanges.complete(leading() ? consensus.term() : -1);
     }
 
+    /** Call it every {@link KeepAlive#PERIOD_MS} on another thread than {@link #work}. */
+    public void keepAlive() {
+        keepAlive.repeatIfBusy();
+    }
+
     /** The time on the injected clock at which {@link #work} is due if no input arrives. */
     public long nextDeadlineMs() {
         return consensus == null ? tickAtMs : Math.min(tickAtMs, consensus.nextDeadlineMs());
@@ -277,7 +286,7 @@ public final class Replica {
             observer = new Observer(config.voterRole(), applied, links, clockMs, random.nextLong());
         } else {
             observer = null;
-            consensus = new Consensus(config, store, stored, applied, clockMs, random);
+            consensus = new Consensus(config, store, stored, applied, keepAlive, clockMs, random);
             consensus.start();
             guard = new RollbackGuard(consensus, peers, applied, links, clockMs, random.nextLong());
             links.listen();
@@ -383,7 +392,14 @@ public final class Replica {
     }
 
     private void replicate() {
-        consensus.work().forEach(message -> links.send(message.target().node(), new Message.Replication(message)));
+        List<ConsensusMessage> messages = consensus.work();
+        keepAlive.onLeadership(consensus.term(), consensus.leader() != null);
+        for (ConsensusMessage message : messages) {
+            Runnable send =
+                    links.prepare(links.current(message.target().node()).address(), new Message.Replication(message));
+            send.run();
+            keepAlive.onSent(message, send);
+        }
         updateLeadership();
     }
 

@@ -8,6 +8,8 @@ import io.kagami.raft.core.HardState;
 import io.kagami.raft.core.Member;
 import io.kagami.raft.core.Membership;
 import io.kagami.raft.core.Snapshot;
+import io.kagami.raft.disk.ReservedDisk;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -205,5 +207,20 @@ class FileRaftStoreTest {
         try (FileRaftStore store = FileRaftStore.open(directory)) {
             assertThat(indexes(store.load().entries())).containsExactly(1L, 2L, 3L);
         }
+    }
+
+    @Test
+    void aSnapshotThatDoesNotFitIsSkippedAndTheLogIsKept() throws IOException {
+        written(3).close();
+        FileRaftStore store = new FileRaftStore(new ReservedDisk(disk, () -> 1 << 20));
+        store.load();
+        store.saveSnapshot(new Snapshot(2, 1, FOUNDERS, new byte[] {2}));
+        store.saveSnapshot(new Snapshot(5, 1, FOUNDERS, new byte[3 << 20]));
+        store.append(List.of(command(7)));
+        store.close();
+
+        RaftStore.Stored stored = store().load();
+        assertThat(stored.snapshot().orElseThrow().index()).isEqualTo(2);
+        assertThat(indexes(stored.entries())).containsExactly(3L, 4L, 5L, 6L, 7L);
     }
 }

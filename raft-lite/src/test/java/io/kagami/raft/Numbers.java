@@ -7,6 +7,8 @@ import java.util.List;
 /** A machine that remembers every number it was given, in order. An entry is a number and padding. */
 final class Numbers implements ReplicatedMachine {
     final List<Long> seen = new ArrayList<>();
+    Runnable onApply = () -> {};
+    Runnable onSnapshot = () -> {};
     long lastIndex;
 
     static byte[] entry(long number, int padding) {
@@ -20,6 +22,7 @@ final class Numbers implements ReplicatedMachine {
 
     @Override
     public void apply(long index, byte[] entry) {
+        onApply.run();
         if (index <= lastIndex) {
             throw new IllegalStateException("index " + index + " after " + lastIndex);
         }
@@ -36,6 +39,7 @@ final class Numbers implements ReplicatedMachine {
 
     @Override
     public byte[] snapshot() {
+        onSnapshot.run();
         ByteBuffer bytes = ByteBuffer.allocate(8 * (seen.size() + 1));
         bytes.putLong(lastIndex);
         seen.forEach(bytes::putLong);

@@ -1,6 +1,7 @@
 package io.kagami.raft;
 
 import io.kagami.raft.consensus.ConsensusMessage;
+import io.kagami.raft.consensus.KeepAlive;
 import io.kagami.raft.consensus.Promises;
 import io.kagami.raft.core.HardState;
 import io.kagami.raft.wire.EnvelopeCodec;
@@ -107,6 +108,14 @@ final class SimulatedCluster {
         /** The cluster's time plus the fsyncs of the current action. */
         private long localMs() {
             return Math.max(nowMs, busyUntilMs) + (long) fsyncMs * (disk.forces() - forcesBeforeAction);
+        }
+
+        /** Blocks the loop inside the current action, while the thread for keep-alives goes on. */
+        void compute(long durationMs) {
+            for (long ms = 0; ms < durationMs; ms += KeepAlive.PERIOD_MS) {
+                busyUntilMs = Math.max(nowMs, busyUntilMs) + KeepAlive.PERIOD_MS;
+                replica.keepAlive();
+            }
         }
 
         Backup backUp() {

@@ -215,6 +215,7 @@ public final class RaftCluster implements Cluster {
                 this::fail,
                 new RaftLoop.Host(
                         Platform.current().newMainLoop(RaftLoop.THREAD_NAME),
+                        Platform.current().newLoop(RaftLoop.KEEP_ALIVE_THREAD_NAME),
                         Platform::nanoTime,
                         Platform.current().newRandom()));
         link.connect(expected, raft::receive);

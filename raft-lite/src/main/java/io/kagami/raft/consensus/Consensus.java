@@ -63,6 +63,7 @@ public final class Consensus {
             RaftStore raftStore,
             RaftStore.Stored stored,
             Applier applier,
+            KeepAlive keepAlive,
             LongSupplier clockMs,
             Random random) {
         self = new Member(config.self(), stored.hardState().seat().generation());
@@ -71,7 +72,7 @@ public final class Consensus {
         election = new ElectionTimer(config.timeouts(), random);
         executor = new InlineExecutor(clockMs, election, latch);
         store = new StoreAdapter(raftStore, stored.hardState(), latch, clockMs);
-        machine = new MachineAdapter(applier, store, () -> state().log(), limits, latch);
+        machine = new MachineAdapter(applier, store, () -> state().log(), limits, latch, keepAlive);
         node = (RaftNodeImpl) RaftNode.newBuilder()
                 .setGroupId(Models.GROUP)
                 .setRestoredState(Models.restored(
@@ -87,7 +88,7 @@ public final class Consensus {
                 .setStateMachine(machine)
                 .setTransport(new Outbound())
                 .setRaftNodeReportListener(report -> latch.run(this::onReport))
-                .setClock(new MonotonicClock(clockMs))
+                .setClock(new MonotonicClock(keepAlive::listeningMs))
                 .setRandom(random)
                 .build();
         state = node.state();

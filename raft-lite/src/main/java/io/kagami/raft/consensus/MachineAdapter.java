@@ -26,21 +26,28 @@ final class MachineAdapter implements StateMachine {
     private final Supplier<RaftLog> log;
     private final RaftConfig.Limits limits;
     private final FailureLatch latch;
+    private final KeepAlive keepAlive;
     private long bytesSinceSnapshot;
 
     MachineAdapter(
-            Applier applier, StoreAdapter store, Supplier<RaftLog> log, RaftConfig.Limits limits, FailureLatch latch) {
+            Applier applier,
+            StoreAdapter store,
+            Supplier<RaftLog> log,
+            RaftConfig.Limits limits,
+            FailureLatch latch,
+            KeepAlive keepAlive) {
         this.applier = applier;
         this.store = store;
         this.log = log;
         this.limits = limits;
         this.latch = latch;
+        this.keepAlive = keepAlive;
     }
 
     void applyUpTo(long commitIndex) {
         while (applier.index() < commitIndex) {
             Entry entry = Models.entry(log.get().getLogEntry(applier.index() + 1));
-            applier.apply(entry);
+            keepAlive.whileBusy(() -> applier.apply(entry));
             bytesSinceSnapshot += entry.sizeInBytes();
         }
     }
@@ -58,14 +65,17 @@ final class MachineAdapter implements StateMachine {
     public void takeSnapshot(long commitIndex, Consumer<Object> chunks) {
         latch.run(() -> {
             applyUpTo(commitIndex);
-            Snapshot snapshot = applier.snapshot();
-            store.saveSnapshot(snapshot);
-            snapshot.chunks(limits.chunkBytes()).forEach(chunks);
-            bytesSinceSnapshot = 0;
-            LOG.atInfo()
-                    .addKeyValue("index", commitIndex)
-                    .addKeyValue("bytes", snapshot.state().length)
-                    .log("Took a snapshot of the metadata");
+            store.flush();
+            keepAlive.whileBusy(() -> {
+                Snapshot snapshot = applier.snapshot();
+                store.saveSnapshot(snapshot);
+                snapshot.chunks(limits.chunkBytes()).forEach(chunks);
+                bytesSinceSnapshot = 0;
+                LOG.atInfo()
+                        .addKeyValue("index", commitIndex)
+                        .addKeyValue("bytes", snapshot.state().length)
+                        .log("Took a snapshot of the metadata");
+            });
         });
     }
 
@@ -81,7 +91,7 @@ final class MachineAdapter implements StateMachine {
             List<ByteBuffer> parts = chunks.stream().map(ByteBuffer.class::cast).toList();
             Snapshot snapshot = Snapshot.ofChunks(commitIndex, entry.getTerm(), membership, parts);
             store.installSnapshot(snapshot);
-            applier.restore(snapshot);
+            keepAlive.whileBusy(() -> applier.restore(snapshot));
             bytesSinceSnapshot = 0;
         });
     }

@@ -38,6 +38,11 @@ public interface Disk extends AutoCloseable {
 
     void forceDirectory() throws IOException;
 
+    /** Whether a file of this size is expected to fit, and to leave space for the log. */
+    default boolean hasRoomFor(long bytes) {
+        return true;
+    }
+
     /** For messages: where the file is. */
     String describe(String name);
 

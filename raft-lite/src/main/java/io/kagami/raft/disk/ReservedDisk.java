@@ -125,6 +125,11 @@ public final class ReservedDisk implements Disk {
     }
 
     @Override
+    public boolean hasRoomFor(long bytes) {
+        return bytes <= RESERVE_BYTES / 2 || freeBytes.getAsLong() >= bytes + RESERVE_BYTES;
+    }
+
+    @Override
     public String describe(String name) {
         return disk.describe(name);
     }

@@ -100,11 +100,17 @@ public final class Links {
     }
 
     public void send(String address, Message message) {
-        if (!address.isEmpty()) {
-            Envelope envelope = new Envelope(config.self(), groupId, config.clusterId(), message);
-            transport.send(
-                    address, EnvelopeCodec.encode(envelope, config.limits().chunkBytes()));
+        prepare(address, message).run();
+    }
+
+    /** Encodes the message. The result sends it, any number of times and on any thread. */
+    public Runnable prepare(String address, Message message) {
+        if (address.isEmpty()) {
+            return () -> {};
         }
+        Envelope envelope = new Envelope(config.self(), groupId, config.clusterId(), message);
+        byte[] bytes = EnvelopeCodec.encode(envelope, config.limits().chunkBytes());
+        return () -> transport.send(address, bytes);
     }
 
     /** For messages to the operator. */
