@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -41,6 +42,18 @@ public interface LocalCluster {
         /** Whether the last command asked to copy the topic again from the start. */
         public boolean isRecopying() {
             return permits.contains(Permit.RECOPY) || permits.contains(Permit.FROM_SCRATCH);
+        }
+    }
+
+    /**
+     * A topic name whose metadata has changed. Both sides are equal if only configs, leaders or replicas differ.
+     *
+     * @param before null if the mirror had no such topic
+     * @param after null if it has none now
+     */
+    record TopicDelta(LocalTopic before, LocalTopic after) {
+        public String name() {
+            return (after == null ? before : after).name();
         }
     }
 
@@ -82,6 +95,9 @@ public interface LocalCluster {
     Optional<LocalTopic> topic(String name);
 
     Collection<LocalTopic> topicsOf(String mirror);
+
+    /** Each call of the result returns the mirror's topics that have changed since its previous call; the first returns all. */
+    Supplier<List<TopicDelta>> topicDeltas(String mirror);
 
     /**
      * Creates a mirror topic: same name, id (or a fresh one when zero), partition count, overrides; desired MIRRORING.

@@ -18,6 +18,7 @@ import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationPolicy;
+import io.kagami.broker.core.cluster.TopicChange;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.broker.partition.CleaningGate;
@@ -41,6 +42,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -97,13 +99,29 @@ public final class ClusterMetadataPort implements LocalCluster {
 
     @Override
     public Collection<LocalTopic> topicsOf(String mirror) {
-        List<LocalTopic> topics = new ArrayList<>();
-        for (TopicImage topic : cluster.image().topics().values()) {
-            if (mirror.equals(topic.mirror())) {
-                topics.add(local(topic));
-            }
-        }
-        return topics;
+        return cluster.image().topicsOf(mirror).values().stream()
+                .map(ClusterMetadataPort::local)
+                .toList();
+    }
+
+    @Override
+    public Supplier<List<TopicDelta>> topicDeltas(String mirror) {
+        AtomicReference<ClusterImage> seen = new AtomicReference<>();
+        return () -> {
+            ClusterImage after = cluster.image();
+            ClusterImage before = seen.getAndSet(after);
+            Stream<TopicChange> changes = before == null
+                    ? after.topicsOf(mirror).values().stream().map(topic -> new TopicChange(null, topic))
+                    : TopicChange.between(before, after).stream();
+            return changes.map(change ->
+                            new TopicDelta(inMirror(mirror, change.before()), inMirror(mirror, change.after())))
+                    .filter(delta -> delta.before() != null || delta.after() != null)
+                    .toList();
+        };
+    }
+
+    private static LocalTopic inMirror(String mirror, TopicImage topic) {
+        return topic != null && mirror.equals(topic.mirror()) ? local(topic) : null;
     }
 
     private static LocalTopic local(TopicImage topic) {
