@@ -534,6 +534,18 @@ public enum BrokerKey {
             bool(),
             Update.READ_ONLY,
             "Adds series per partition to /metrics: offsets, size and consumer group lag."),
+    METRICS_GROUP_SERIES(
+            "metrics.group.series.max",
+            "5000",
+            ints(0),
+            Update.READ_ONLY,
+            "Pairs of consumer group and topic for which a node reports lag. The others are summed as (other)."),
+    METRICS_LOOKUP_TIMEOUT(
+            "metrics.lookup.timeout.ms",
+            "1000",
+            ints(1, 10_000),
+            Update.READ_ONLY,
+            "How long a scrape waits for committed offsets, and then for high watermarks. Lag that is not read in time is reported as unknown."),
     STATUS_PAGE(
             "status.page.enable",
             "loopback",

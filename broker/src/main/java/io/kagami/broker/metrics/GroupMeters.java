@@ -1,6 +1,7 @@
 package io.kagami.broker.metrics;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.config.MetricsConfig;
 import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.coordinator.ShardHost;
 import io.kagami.broker.core.cluster.ClusterImage;
@@ -18,7 +19,6 @@ import java.util.Set;
 
 /** Reads the committed offsets of the groups that this broker coordinates, then the high watermarks from the leaders. Blocks; one scrape at a time. */
 final class GroupMeters {
-    private static final int SERIES_MAX = 5000;
     /** A node that does not respond is asked again after this time. */
     private static final long CALL_TIMEOUT_MS = 10_000;
 
@@ -28,14 +28,16 @@ final class GroupMeters {
     private final GroupCoordinator coordinator;
     private final NodeCalls calls;
     private final GroupLag lag;
-    private final Lookups<ShardHost> shards = new Lookups<>("committed offsets", Lookups.TIMEOUT_MS);
-    private final Lookups<Integer> leaders = new Lookups<>("high watermarks", Lookups.TIMEOUT_MS);
+    private final Lookups<ShardHost> shards;
+    private final Lookups<Integer> leaders;
 
-    GroupMeters(Cluster cluster, GroupCoordinator coordinator, NodeCalls calls, boolean perPartition) {
+    GroupMeters(Cluster cluster, GroupCoordinator coordinator, NodeCalls calls, MetricsConfig config) {
         this.cluster = cluster;
         this.coordinator = coordinator;
         this.calls = calls;
-        this.lag = new GroupLag(SERIES_MAX, perPartition);
+        this.lag = new GroupLag(config.groupSeriesMax(), config.perPartition());
+        this.shards = new Lookups<>("committed offsets", config.lookupTimeoutMs());
+        this.leaders = new Lookups<>("high watermarks", config.lookupTimeoutMs());
     }
 
     void collect(Samples samples) {

@@ -51,11 +51,11 @@ public final class Scrape implements AutoCloseable {
     /** Adds consumer group lag and the optional series per partition, and serves high watermarks to the other coordinators. */
     public void addOffsets(
             BrokerConfig config, Cluster cluster, Partitions partitions, GroupCoordinator groups, NodeCalls calls) {
-        boolean perPartition = MetricsConfig.of(config).perPartition();
+        MetricsConfig metrics = MetricsConfig.of(config);
         PartitionMeters local = new PartitionMeters(partitions);
         calls.serve(HighWatermarks.class, key -> local);
-        collectors.add(new GroupMeters(cluster, groups, calls, perPartition)::collect);
-        if (perPartition) {
+        collectors.add(new GroupMeters(cluster, groups, calls, metrics)::collect);
+        if (metrics.perPartition()) {
             collectors.add(local::collect);
         }
     }
