@@ -10,6 +10,7 @@ import io.kagami.broker.core.replication.Balancing;
 import io.kagami.broker.core.replication.BrokerSessions;
 import io.kagami.protocol.Causes;
 import io.kagami.raft.Quorum;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.kafka.common.internals.Topic;
 import org.slf4j.Logger;
@@ -22,6 +23,7 @@ import org.slf4j.LoggerFactory;
 final class Controller {
     private static final Logger LOG = LoggerFactory.getLogger(Controller.class);
     private static final long GROW_EVERY_MS = 1_000;
+    private static final long REBALANCE_BATCH_MS = 2_000;
     private static final long HEARTBEATS_LEFT = 3;
 
     private final RaftCluster cluster;
@@ -35,6 +37,8 @@ final class Controller {
     private long term;
     private long rebalancedMs;
     private long grownMs;
+    /** Completes with true once a full batch of preferred leaders is published here, so that the next one is due. */
+    private CompletableFuture<Boolean> rebalanceContinues = CompletableFuture.completedFuture(false);
 
     Controller(RaftCluster cluster, ClusterConfig config) {
         this.cluster = cluster;
@@ -69,9 +73,14 @@ final class Controller {
             LOG.warn("Fencing node {}: no heartbeat for {} ms", fenced.broker(), config.sessionTimeoutMs());
             propose(fenced);
         }
-        if (config.leaderRebalanceIntervalMs() > 0 && nowMs - rebalancedMs >= config.leaderRebalanceIntervalMs()) {
+        long rebalanceMs = rebalanceContinues.getNow(false) ? REBALANCE_BATCH_MS : config.leaderRebalanceIntervalMs();
+        if (rebalanceMs > 0 && nowMs - rebalancedMs >= rebalanceMs) {
             rebalancedMs = nowMs;
-            Balancing.preferredLeaders(image).ifPresent(this::propose);
+            rebalanceContinues = Balancing.preferredLeaders(image)
+                    .map(batch -> propose(batch)
+                            .thenApply(applied ->
+                                    applied && batch.partitions().size() == ReplicationChange.PARTITIONS_MAX))
+                    .orElse(CompletableFuture.completedFuture(false));
         }
         if (nowMs - grownMs >= GROW_EVERY_MS) {
             grownMs = nowMs;
@@ -103,14 +112,17 @@ final class Controller {
         predecessor = -1;
     }
 
-    /** A change that fails is due again at a later tick. */
-    private void propose(ReplicationChange change) {
-        cluster.propose(change).exceptionally(failure -> {
-            LOG.info(
-                    "The controller's {} record was not applied: {}",
-                    change.getClass().getSimpleName(),
-                    Causes.of(failure).getMessage());
-            return null;
-        });
+    /** Completes with whether the change was applied. One that fails is due again at a later tick. */
+    private CompletableFuture<Boolean> propose(ReplicationChange change) {
+        return cluster.propose(change)
+                .toCompletableFuture()
+                .thenApply(image -> true)
+                .exceptionally(failure -> {
+                    LOG.info(
+                            "The controller's {} record was not applied: {}",
+                            change.getClass().getSimpleName(),
+                            Causes.of(failure).getMessage());
+                    return false;
+                });
     }
 }
