@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -106,7 +107,7 @@ final class ShardedTopic<H extends ShardRuntime<?, ?>> {
     /** From now on a shard loads when this broker becomes its leader, so that timers and markers resume without a request. */
     void follow() {
         cluster.listen((before, after) -> {
-            if (before.topics() != after.topics()) {
+            if (!Objects.equals(before.topics().get(name), after.topics().get(name))) {
                 openAll();
             }
         });

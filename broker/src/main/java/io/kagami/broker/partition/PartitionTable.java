@@ -3,6 +3,7 @@ package io.kagami.broker.partition;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationChange.Failure;
@@ -34,6 +35,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
@@ -51,11 +53,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class PartitionTable implements Partitions {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionTable.class);
+    /** An idle log is checked this many times within its {@code segment.ms}, because each check is a task on its loop. */
+    private static final int ROLL_CHECKS = 100;
+
+    private static final long ROLL_CHECK_MS_MAX = 300_000;
 
     private record Key(Uuid topicId, int partition) {}
 
-    /** Copy on write. */
-    private record Tables(Map<LogName, LocalPartition> byName, Map<Key, LocalPartition> byId) {}
+    /** What follows from a topic's overrides. Most topics have the same ones, and share these objects. */
+    private record Settings(TopicRules rules, LogOptions log) {}
 
     private final LogDirectory directory;
     private final LogRemoval removal;
@@ -66,13 +72,18 @@ public final class PartitionTable implements Partitions {
     private final SpaceGate space;
     private final CleaningGate cleaning = new CleaningGate();
     private final AtomicBoolean auditing = new AtomicBoolean();
-    private volatile Tables tables = new Tables(Map.of(), Map.of());
+    private final Map<LogName, LocalPartition> byName = new ConcurrentHashMap<>();
+    private final Map<Key, LocalPartition> byId = new ConcurrentHashMap<>();
+    /** By overrides, during one {@link #follow}. */
+    private final Map<Map<String, String>, Settings> settings = new HashMap<>();
+
     private volatile ClusterImage image = ClusterState.EMPTY;
     private volatile Phases phases = (topic, partition) -> null;
     private volatile Epochs epochs = raises -> CompletableFuture.failedFuture(new IllegalStateException("not started"));
     private volatile Runnable onTruncated = () -> {};
     private boolean first = true;
     private boolean closed;
+    private long rollCheckedMs;
 
     /**
      * @param logOptions from the name of a topic and its overrides; like the defaults asked anew when settings of brokers have changed
@@ -95,7 +106,7 @@ public final class PartitionTable implements Partitions {
 
     @Override
     public Optional<Partition> get(String topic, int partition) {
-        return ifLeader(tables.byName.get(new LogName(topic, partition)));
+        return ifLeader(byName.get(new LogName(topic, partition)));
     }
 
     private static Optional<Partition> ifLeader(Partition replica) {
@@ -103,12 +114,12 @@ public final class PartitionTable implements Partitions {
     }
 
     public List<Replica> replicas() {
-        return List.copyOf(tables.byName.values());
+        return List.copyOf(byName.values());
     }
 
     @Override
     public Optional<Partition> replica(String topic, int partition) {
-        return Optional.ofNullable(tables.byName.get(new LogName(topic, partition)));
+        return Optional.ofNullable(byName.get(new LogName(topic, partition)));
     }
 
     @Override
@@ -128,18 +139,18 @@ public final class PartitionTable implements Partitions {
 
     @Override
     public Optional<Partition> get(Uuid topicId, int partition) {
-        return ifLeader(tables.byId.get(new Key(topicId, partition)));
+        return ifLeader(byId.get(new Key(topicId, partition)));
     }
 
     @Override
     public Collection<Partition> all() {
-        return List.copyOf(tables.byName.values());
+        return List.copyOf(byName.values());
     }
 
     /** Fetches that wait, over all partitions. */
     public int waiting() {
         int sum = 0;
-        for (LocalPartition each : tables.byName.values()) {
+        for (LocalPartition each : byName.values()) {
             sum += each.waiting();
         }
         return sum;
@@ -166,7 +177,10 @@ public final class PartitionTable implements Partitions {
             }
         }
         if (!gone.isEmpty()) {
-            publish(Map.of(), gone);
+            gone.forEach((name, partition) -> {
+                byName.remove(name);
+                byId.remove(new Key(partition.topicId(), partition.partition()));
+            });
             removal.delete(List.copyOf(gone.values()));
         }
         List<TopicImage> changed = changes.stream()
@@ -174,9 +188,9 @@ public final class PartitionTable implements Partitions {
                 .filter(Objects::nonNull)
                 .toList();
         createTogether(changed, starting);
-        Map<LogName, LocalPartition> made = new java.util.concurrent.ConcurrentHashMap<>();
+        Map<LogName, LocalPartition> made = new ConcurrentHashMap<>();
         boolean sameDefaults = before.brokerConfigs().equals(after.brokerConfigs())
-                && before.brokers().equals(after.brokers());
+                && before.brokers().sameRegistrations(after.brokers());
         for (TopicImage topic : sameDefaults ? changed : after.topics().values()) {
             TopicImage old = before.topics().get(topic.name());
             boolean same = old != null && old.id().equals(topic.id());
@@ -193,9 +207,11 @@ public final class PartitionTable implements Partitions {
             made.forEach((name, partition) ->
                     partition.role().damaged(directory.stoppedCleanly(name) ? null : Failure.RECOVERED));
         }
-        if (!made.isEmpty()) {
-            publish(made, Map.of());
-        }
+        made.forEach((name, partition) -> {
+            byId.put(new Key(partition.topicId(), partition.partition()), partition);
+            byName.put(name, partition);
+        });
+        settings.clear();
     }
 
     private Set<LogName> hosted(ClusterImage image) {
@@ -217,13 +233,13 @@ public final class PartitionTable implements Partitions {
         }
         List<NewLog> wanted = new ArrayList<>();
         for (TopicImage topic : changed) {
-            LogOptions options = logOptions.apply(topic.name(), topic.configs());
             for (int i = 0; i < topic.partitions(); i++) {
                 LogName name = new LogName(topic.name(), i);
                 if (topic.partition(i).hostedBy(node.id())
-                        && !tables.byName.containsKey(name)
+                        && !byName.containsKey(name)
                         && directory.get(name).isEmpty()) {
-                    wanted.add(new NewLog(name, Uuids.toJava(topic.id()), options));
+                    wanted.add(new NewLog(
+                            name, Uuids.toJava(topic.id()), settingsOf(topic).log()));
                 }
             }
         }
@@ -232,18 +248,16 @@ public final class PartitionTable implements Partitions {
         }
     }
 
-    private void publish(Map<LogName, LocalPartition> added, Map<LogName, LocalPartition> removed) {
-        // Map.copyOf probes linearly, which is slow for the adjacent hashes of numbered topics and partitions.
-        Tables next = new Tables(new HashMap<>(tables.byName), new HashMap<>(tables.byId));
-        removed.forEach((name, partition) -> {
-            next.byName.remove(name);
-            next.byId.remove(new Key(partition.topicId(), partition.partition()));
-        });
-        added.forEach((name, partition) -> {
-            next.byName.put(name, partition);
-            next.byId.put(new Key(partition.topicId(), partition.partition()), partition);
-        });
-        tables = next;
+    private Settings settingsOf(TopicImage topic) {
+        // The internal topics have defaults of their own.
+        return OwnTopics.contains(topic.name())
+                ? parseSettings(topic)
+                : settings.computeIfAbsent(topic.configs(), overrides -> parseSettings(topic));
+    }
+
+    private Settings parseSettings(TopicImage topic) {
+        return new Settings(
+                TopicRules.of(topic.configs(), topicDefaults.get()), logOptions.apply(topic.name(), topic.configs()));
     }
 
     /** Finds the replicas of a topic that was deleted, or that were reassigned to other brokers. */
@@ -251,9 +265,8 @@ public final class PartitionTable implements Partitions {
         TopicImage old = change.before();
         for (int i = 0; i < old.partitions(); i++) {
             LogName name = new LogName(old.name(), i);
-            if ((change.deletes() || !change.after().partition(i).hostedBy(node.id()))
-                    && tables.byName.containsKey(name)) {
-                gone.put(name, tables.byName.get(name));
+            if ((change.deletes() || !change.after().partition(i).hostedBy(node.id())) && byName.containsKey(name)) {
+                gone.put(name, byName.get(name));
             }
         }
     }
@@ -264,7 +277,7 @@ public final class PartitionTable implements Partitions {
      */
     public synchronized void close() {
         closed = true;
-        tables.byName.values().forEach(each -> each.role().stopWaiting());
+        byName.values().forEach(each -> each.role().stopWaiting());
     }
 
     /** Creates what is missing and tells what exists. {@code old} is null when the topic (this incarnation of it) is new here. */
@@ -276,7 +289,8 @@ public final class PartitionTable implements Partitions {
             boolean starting,
             Map<LogName, LocalPartition> made,
             List<CompletableFuture<Void>> work) {
-        TopicRules rules = TopicRules.of(topic.configs(), topicDefaults.get());
+        Settings parsed = settingsOf(topic);
+        TopicRules rules = parsed.rules();
         ReplicationPolicy policy = after.policy(topic);
         boolean reconfigured = old == null
                 || !old.configs().equals(topic.configs())
@@ -289,12 +303,12 @@ public final class PartitionTable implements Partitions {
             }
             int minIsr = policy.minIsr(assignment);
 
-            LocalPartition existing = tables.byName.get(new LogName(topic.name(), number));
+            LocalPartition existing = byName.get(new LogName(topic.name(), number));
             if (existing == null) {
                 PartitionQueue loop =
                         new PartitionQueue(loops.assign(directory.rootOf(new LogName(topic.name(), number))));
                 work.add(loop.submit(() -> {
-                    LocalPartition created = open(topic, number, loop, rules, starting);
+                    LocalPartition created = open(topic, number, loop, parsed, starting);
                     created.follow(topic, minIsr, rules);
                     place(created);
                     made.put(new LogName(topic.name(), number), created);
@@ -310,7 +324,7 @@ public final class PartitionTable implements Partitions {
                 work.add(onLoop(existing, () -> {
                     existing.follow(topic, minIsr, rules);
                     if (reconfigured) {
-                        existing.upkeep(log -> log.reconfigure(logOptions.apply(topic.name(), topic.configs())));
+                        existing.upkeep(log -> log.reconfigure(parsed.log()));
                     }
                 }));
             }
@@ -322,12 +336,13 @@ public final class PartitionTable implements Partitions {
      *
      * @param starting whether the log may have been made by an earlier broker
      */
-    private LocalPartition open(TopicImage topic, int number, PartitionQueue loop, TopicRules rules, boolean starting) {
+    private LocalPartition open(TopicImage topic, int number, PartitionQueue loop, Settings parsed, boolean starting) {
+        TopicRules rules = parsed.rules();
         LogName name = new LogName(topic.name(), number);
         PartitionLog log = null;
         try {
             UUID id = Uuids.toJava(topic.id());
-            LogOptions options = logOptions.apply(topic.name(), topic.configs());
+            LogOptions options = parsed.log();
             Optional<PartitionLog> found = directory.get(name);
             if (found.isPresent() && found.get().offline()) {
                 // what it holds could not be read, not even whose it is: an operator's case, an earlier line says why
@@ -403,7 +418,7 @@ public final class PartitionTable implements Partitions {
      */
     public CompletionStage<?> begin(Epochs raising) {
         epochs = raising;
-        List<LeaderEpochRaised> raises = tables.byName.entrySet().stream()
+        List<LeaderEpochRaised> raises = byName.entrySet().stream()
                 .filter(each -> !directory.stoppedCleanly(each.getKey())
                         && !isMirrored(each.getValue())
                         && image.brokers().singleNode())
@@ -448,7 +463,10 @@ public final class PartitionTable implements Partitions {
         boolean complete = directory.incomplete().isEmpty();
         Map<LocalPartition, Boolean> back = new HashMap<>();
         Map<LocalPartition, Boolean> unaudited = new HashMap<>();
-        for (LocalPartition each : tables.byName.values()) {
+        for (LocalPartition each : byName.values()) {
+            if (each.mode() != Mode.OFFLINE && !each.log().offline()) {
+                continue;
+            }
             PartitionLog found =
                     directory.get(new LogName(each.topic(), each.partition())).orElse(null);
             boolean offline = each.mode() == Mode.OFFLINE;
@@ -510,7 +528,7 @@ public final class PartitionTable implements Partitions {
 
     private void bringTogether(LocalPartition partition, boolean lost) {
         LogName name = new LogName(partition.topic(), partition.partition());
-        if (tables.byName.get(name) != partition) {
+        if (byName.get(name) != partition) {
             return;
         }
         TopicImage topic = image.topics().get(partition.topic());
@@ -543,7 +561,17 @@ public final class PartitionTable implements Partitions {
 
     /** Asks every loop to roll what is due; from the housekeeping thread. */
     public void rollDue(long nowMs) {
-        upkeep(log -> log.rollIfDue(nowMs));
+        for (LocalPartition each : byName.values()) {
+            PartitionLog current = each.log();
+            if (current != null && !current.offline()) {
+                long periodMs = Math.max(
+                        1, Math.min(ROLL_CHECK_MS_MAX, current.options().rollMs(0) / ROLL_CHECKS));
+                if (nowMs / periodMs != rollCheckedMs / periodMs) {
+                    onOwner(each, log -> log.rollIfDue(nowMs));
+                }
+            }
+        }
+        rollCheckedMs = nowMs;
     }
 
     /** Lets every partition forget producers that have been idle for too long. */
@@ -554,7 +582,7 @@ public final class PartitionTable implements Partitions {
     /** Lets every partition delete segments that are too old or too many. */
     public void retain(long nowMs) {
         cleaning.prune(image);
-        for (LocalPartition each : tables.byName.values()) {
+        for (LocalPartition each : byName.values()) {
             // A follower of a mirror partition only follows its leader's log start.
             if (each.tenure() != Partition.NOT_LEADER || each.mode() != Mode.MIRRORED) {
                 onOwner(each, log -> each.retain(nowMs, cleanBound(each, log)));
@@ -565,7 +593,7 @@ public final class PartitionTable implements Partitions {
     /** Partitions whose logs can be compacted; which of them need it, they say themselves. */
     public List<Cleanable> cleanables() {
         List<Cleanable> all = new ArrayList<>();
-        for (LocalPartition each : tables.byName.values()) {
+        for (LocalPartition each : byName.values()) {
             PartitionLog log = each.log();
             if (log != null && !log.offline() && each.mode() != Mode.OFFLINE) {
                 all.add(new Cleanable(
@@ -582,7 +610,7 @@ public final class PartitionTable implements Partitions {
 
     /** A partition whose log is to go to another data directory; empty when there is none. Any thread. */
     public Optional<Movable> movable(LogName name) {
-        return Optional.ofNullable(tables.byName.get(name))
+        return Optional.ofNullable(byName.get(name))
                 .map(each -> new Movable(each.mode() != Mode.OFFLINE, each.owner(), log -> {
                     each.moved(log);
                     place(each);
@@ -624,7 +652,7 @@ public final class PartitionTable implements Partitions {
     }
 
     private void upkeep(Consumer<PartitionLog> work) {
-        for (LocalPartition each : tables.byName.values()) {
+        for (LocalPartition each : byName.values()) {
             onOwner(each, work);
         }
     }

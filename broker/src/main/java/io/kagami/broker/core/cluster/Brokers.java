@@ -88,6 +88,12 @@ public final class Brokers {
         return metadataVersion > Registration.VERSION_4;
     }
 
+    /** Whether the nodes differ at most in what changes while they run, so that every {@link ReplicationPolicy} is the same. */
+    public boolean sameRegistrations(Brokers other) {
+        return nodes.size() == other.nodes.size()
+                && nodes().stream().allMatch(node -> node.epoch() == other.epoch(node.id()));
+    }
+
     /** Whether the broker is active or about to become so. */
     boolean hasReturned(int id) {
         return isActive(id) || (isBroker(id) && nodes.get(id).starting());

@@ -25,7 +25,12 @@ public final class ByteWriter {
     }
 
     public ByteWriter int32(int value) {
-        return int16(value >> 16).int16(value);
+        room(Integer.BYTES);
+        bytes[size++] = (byte) (value >> 24);
+        bytes[size++] = (byte) (value >> 16);
+        bytes[size++] = (byte) (value >> 8);
+        bytes[size++] = (byte) value;
+        return this;
     }
 
     public ByteWriter int64(long value) {
@@ -58,7 +63,9 @@ public final class ByteWriter {
 
     public <T> ByteWriter list(Collection<T> values, Consumer<T> writeOne) {
         int32(values.size());
-        values.forEach(writeOne);
+        if (!values.isEmpty()) {
+            values.forEach(writeOne);
+        }
         return this;
     }
 
