@@ -37,7 +37,6 @@ final class Publication {
                 Map.entry(ClusterRecord.LeaderEpochsRaised.class, UPDATE),
                 Map.entry(ClusterRecord.SourceIdsLearned.class, UPDATE),
                 Map.entry(ClusterRecord.OperationStored.class, UPDATE),
-                Map.entry(ClusterRecord.ProducerIdsAllocated.class, UPDATE),
                 Map.entry(ClusterRecord.ProducerIdsRaised.class, UPDATE),
                 Map.entry(ReplicationChange.IsrsChanged.class, UPDATE),
                 Map.entry(ReplicationChange.LogsTruncated.class, UPDATE),

@@ -3,13 +3,17 @@ package io.kagami.broker.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.ClusterRecord;
+import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
 import io.kagami.broker.core.cluster.ClusterRecordCodec;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.TopicChange;
+import io.kagami.mirror.core.Desired;
+import io.kagami.raft.RaftConfig;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -75,7 +79,7 @@ class ClusterMachineTest {
     @Test
     void updatesDoNotSplitABatchAndDoNotJoinACreationToADeletion() {
         for (int number = 0; number < 100; number++) {
-            commit(new ClusterRecord.ProducerIdsAllocated(1));
+            commit(new ClusterRecord.ProducerIdsRaised(number));
             create(number);
             commit(new ReplicationChange.TruncationsApplied(1, -1, List.of()));
         }
@@ -154,5 +158,20 @@ class ClusterMachineTest {
         publish();
 
         assertThat(topicCounts).containsExactly(1, 1, 2);
+    }
+
+    @Test
+    void aStopOfManyLongNamesIsSplitIntoEntriesThatFit() {
+        List<String> names =
+                LongStream.range(0, 20_000).mapToObj(i -> "t".repeat(240) + i).toList();
+
+        List<DesiredSet> parts = new DesiredSet("m".repeat(249), names, Desired.STOPPED, Set.of()).split();
+
+        assertThat(parts.stream().flatMap(part -> part.topics().stream()).toList())
+                .isEqualTo(names);
+        assertThat(parts)
+                .hasSize(2)
+                .allMatch(part -> ClusterMachine.PROPOSAL_BYTES + ClusterRecordCodec.encode(part).length
+                        <= RaftConfig.Limits.DEFAULT.entryBytesMax());
     }
 }

@@ -6,6 +6,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -149,7 +150,28 @@ public sealed interface ClusterRecord
     record RestoresFinished(List<Uuid> ids, long desiredIndex) implements ClusterRecord {}
 
     record DesiredSet(String mirror, List<String> topics, Desired desired, Set<Permit> permits)
-            implements ClusterRecord {}
+            implements ClusterRecord {
+        /** Leaves room for the other fields in a Raft entry of 4 MiB. Topic names are ASCII. */
+        private static final int TOPIC_BYTES_MAX = (4 << 20) - 1024;
+
+        /** The same change as records that each fit into a Raft entry. */
+        public List<DesiredSet> split() {
+            List<DesiredSet> parts = new ArrayList<>();
+            int from = 0;
+            long bytes = 0;
+            for (int i = 0; i < topics.size(); i++) {
+                int size = Integer.BYTES + topics.get(i).length();
+                if (bytes + size > TOPIC_BYTES_MAX) {
+                    parts.add(new DesiredSet(mirror, topics.subList(from, i), desired, permits));
+                    from = i;
+                    bytes = 0;
+                }
+                bytes += size;
+            }
+            parts.add(new DesiredSet(mirror, topics.subList(from, topics.size()), desired, permits));
+            return parts;
+        }
+    }
 
     /** Hands out the next {@code count} producer ids. */
     record ProducerIdsAllocated(int count) implements ClusterRecord {}

@@ -275,8 +275,11 @@ public final class ClusterMetadataPort implements LocalCluster {
     @Override
     public CompletionStage<Void> setDesired(
             String mirror, Collection<String> topics, Desired desired, Set<Permit> permits) {
-        return cluster.propose(new DesiredSet(mirror, List.copyOf(topics), desired, permits))
-                .thenApply(image -> null);
+        CompletionStage<Void> done = CompletableFuture.completedFuture(null);
+        for (DesiredSet part : new DesiredSet(mirror, List.copyOf(topics), desired, permits).split()) {
+            done = done.thenCompose(earlier -> cluster.propose(part)).thenApply(image -> null);
+        }
+        return done;
     }
 
     @Override

@@ -241,6 +241,15 @@ class ClusterStateTest {
                 .hasSize(ClusterState.RETIRED_MAX)
                 .doesNotContainKey(new Uuid(7, 0))
                 .containsKeys(new Uuid(7, 1), new Uuid(7, ClusterState.RETIRED_MAX));
+
+        // The oldest is deleted a second time, and so becomes the newest.
+        for (Uuid id : List.of(new Uuid(7, 1), new Uuid(8, 0))) {
+            apply(topic("t", id, null, NONE), new ClusterRecord.TopicDeleted(id));
+        }
+        assertThat(state.retired())
+                .hasSize(ClusterState.RETIRED_MAX)
+                .doesNotContainKey(new Uuid(7, 2))
+                .containsKeys(new Uuid(7, 1), new Uuid(7, 3));
     }
 
     @Test
@@ -285,6 +294,7 @@ class ClusterStateTest {
                         new ClusterRecord.LeaderEpochRaised(A, 1, 2), new ClusterRecord.LeaderEpochRaised(B, 0, 7))),
                 new ClusterRecord.QuotasChanged(new QuotaEntity("u", null), changes),
                 new ReplicationChange.BrokerUnregistered(3),
+                new ClusterRecord.MirrorsApplied(List.of()),
                 new ClusterRecord.ProducerIdsAllocated(1000),
                 new ClusterRecord.ProducerIdsRaised(1L << 40));
         Set<Class<?>> kinds = new HashSet<>();
