@@ -31,7 +31,7 @@ class LossSummaryTest {
         MirrorSync groups = new MirrorSync("groups", "OK", null, 50_000, List.of());
         return MirrorStatus.of(
                 Described.mirror(
-                        new MirrorHealth(health.source(), health.notes(), List.of(), losses, null),
+                        new MirrorHealth(health.source(), health.notes(), List.of(), losses, 70_000L),
                         List.of(groups),
                         described),
                 null);
@@ -61,7 +61,7 @@ class LossSummaryTest {
 
         assertThat(status.contactAgoMs()).isZero();
         assertThat(Figures.timeBehind(status.millis(), status.loss())).isEqualTo("≤ 40 s");
-        assertThat(status.losses().get(0).detail()).contains("at least 3 records", "50 s old");
+        assertThat(status.losses().get(0).detail()).contains("at least 3 records", "70 s old");
         assertThat(status.syncs()).extracting(MirrorSync::state).containsExactly("OUTDATED");
         assertThat(status.notes()).containsExactly(DEAD.source().text());
     }
